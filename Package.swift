@@ -148,7 +148,7 @@ let package = Package(
   targets: [
     // In the order of ARCHITECTURE.md. TargetDependencyTests checks which group may import which.
     library("Model/ClusterModel"),
-    library("Model/OCI"),
+    library("Model/OCI", ["ClusterModel"]),
     library("Model/Orchestration", ["ClusterModel"]),
 
     library("Support/ChildProcess", ["ClusterModel", .subprocess, .systemPackage]),
@@ -162,6 +162,7 @@ let package = Package(
     library("Support/Listeners", ["ClusterModel", .nioCore, .nioPosix]),
     library("Support/HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("Support/ProgramSupport", ["ClusterModel"]),
+    library("Support/RegistryHosts", ["ClusterModel", .toml]),
     library("Support/Restic", ["ChildProcess", "ClusterModel", .crypto, .cryptoExtras], small),
 
     library("API/GRPCSupport", ["ClusterModel", .grpc, .nioCore]),
@@ -291,9 +292,10 @@ let package = Package(
     library(
       "Worker/Containerd",
       [
-        "ChildProcess", "CLinux", "ClusterModel", "GRPCSupport", "ImageArchives", "LogFiles", "OCI", "Sockets",
-        .asyncAlgorithms, .asyncHTTPClient, .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .logging, .nioCore,
-        .nioPosix, .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .toml, .yams,
+        "ChildProcess", "CLinux", "ClusterModel", "GRPCSupport", "ImageArchives", "LogFiles", "OCI", "RegistryHosts",
+        "Sockets", .asyncAlgorithms, .asyncHTTPClient, .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .logging,
+        .nioCore,
+        .nioPosix, .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .yams,
       ],
       small),
     library(
@@ -341,8 +343,8 @@ let package = Package(
     library(
       "Client/Deploying",
       [
-        "ChildProcess", "ClientKit", "ClusterModel", "CommandKit", "Manifests", "OCI", "WarrenAPI", "WarrenProto",
-        .crypto, .grpc, .nioConcurrency, .protobuf, .subprocess,
+        "ChildProcess", "ClientKit", "ClusterModel", "CommandKit", "Manifests", "OCI", "RegistryHosts", "WarrenAPI",
+        "WarrenProto", .crypto, .grpc, .nioConcurrency, .protobuf, .subprocess, .toml,
       ],
       small),
     library(
@@ -500,8 +502,8 @@ let package = Package(
     tests(
       "Worker/ContainerdTests",
       [
-        "Containerd", "ClusterModel", "ImageArchives", "LogFiles", "OCI", "TestKit", .nioConcurrency, .nioCore,
-        .nioPosix, .nioHTTP1, .nioSSL,
+        "Containerd", "ClusterModel", "ImageArchives", "LogFiles", "OCI", "RegistryHosts", "TestKit", .nioConcurrency,
+        .nioCore, .nioPosix, .nioHTTP1, .nioSSL,
       ],
       exclude: ["Golden"]),
     tests(
@@ -519,8 +521,8 @@ let package = Package(
       "Client/ClientTests",
       [
         "ClientKit", "ClusterModel", "CommandKit", "Deploying", "DockerCommands", "FileCopy", "ImageArchives",
-        "Machines", "Manifests", "ManifestTestKit", "OCI", "ProgramSupport", "Takeover", "WarrenAPI", "WarrenProto",
-        .argumentParser, .nioConcurrency, .protobuf,
+        "Machines", "Manifests", "ManifestTestKit", "OCI", "ProgramSupport", "RegistryHosts", "Takeover", "WarrenAPI",
+        "WarrenProto", .argumentParser, .nioConcurrency, .protobuf,
       ]),
     tests("Worker/DockerAPITests", ["DockerAPI", "ClusterModel"]),
     tests("Worker/ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),
@@ -555,7 +557,7 @@ let package = Package(
       "Manager/StacksTests",
       [
         "ClusterModel", "ClusterStore", "DataRules", "Dispatching", "ManagerCore", "ManagerTestKit", "NodeMembership",
-        "Orchestration", "Stacks", "TestKit", "WarrenAPI", "WarrenProto",
+        "OCI", "Orchestration", "Stacks", "TestKit", "WarrenAPI", "WarrenProto",
       ]),
     tests(
       "Manager/ProtectionTests",

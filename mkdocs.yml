@@ -71,6 +71,7 @@ nav:
       - reference/containers.md
       - reference/secrets.md
       - reference/images.md
+      - reference/builds.md
       - reference/new-images.md
       - reference/data.md
       - reference/standbys.md

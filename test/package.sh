@@ -23,6 +23,6 @@ grep -oh 'examples/[a-z]*/compose.yaml' docs/guides/{own-traefik,high-availabili
   cmp "$example" "$work/share/warren/$example"
   cmp "$example" "$work/deb/usr/share/warren/$example"
 done
-for name in keepalived lego restic rsync; do dpkg-deb --field "$work"/*.deb Recommends | grep -w "$name"; done
+for name in buildah keepalived lego restic rsync; do dpkg-deb --field "$work"/*.deb Recommends | grep -w "$name"; done
 "$(program actionlint)"
 [ "$(uname -m)" != x86_64 ] || test/old-libraries.sh "$work/deb/usr/bin/warren"

@@ -37,10 +37,8 @@ trap 'exit 130' INT TERM
 # A failed case prints its own log.
 evidence() { :; }
 
-# Warren prefers the other builders, so the test host hides them. buildah gets a store of its own.
+# Warren prefers the other builders, so the test host hides them.
 buildah_start() {
-  mkdir -p /var/lib/containers "$MACHINE/disk/containers"
-  on_host mount --bind "$MACHINE/disk/containers" /var/lib/containers
   for file in /usr/bin/{docker,podman}; do [ ! -e "$file" ] || on_host mount --bind /dev/null "$file"; done
 }
 buildah_load() { on_host buildah pull --quiet "oci-archive:$1"; }

@@ -12,7 +12,8 @@ package enum DockerCommandLine {
     ["image", "list"]: ["images"], ["image", "rm"]: ["rmi"], ["image", "pull"]: ["pull"],
     ["image", "build"]: ["build"], ["image", "tag"]: ["tag"],
     ["image", "inspect"]: ["inspect", "--type=image"], ["container", "inspect"]: ["inspect", "--type=container"],
-    ["system", "info"]: ["info"],
+    ["system", "info"]: ["info"], ["buildx", "build"]: ["build"], ["builder", "build"]: ["build"],
+    ["buildx", "prune"]: ["builder", "prune"],
   ]
 
   /// Docker's alternative spellings of `run` options. In other commands `-h` asks for help.

@@ -46,7 +46,7 @@ struct TakeoverCopies {
     let inventory = await ImageInventory(of: site.nodes, client)
     let id = String(image.source.trimmingPrefix("sha256:").prefix(12))
     if let build = image.build {
-      let name = inventory.reference(forBuild: id, of: build.repository)
+      let name = inventory.reference(forBuild: BuildName(repository: build.repository, id: id, for: image.name))
       _ = try await load(image.source, as: name)
       return name
     }

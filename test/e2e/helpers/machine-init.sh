@@ -30,8 +30,11 @@ if [[ $resolver_file == /run/* ]]; then
 fi
 # Commands inherit this variable from a login session of systemd, and ctr fails without the directory.
 [[ ${XDG_RUNTIME_DIR:-} != /run/* ]] || install -d -m 0700 "$XDG_RUNTIME_DIR"
-mkdir -p /var/lib/warren /var/lib/containerd /var/lib/cni
-for name in warren containerd cni; do mount --bind "$MACHINE/disk/$name" "/var/lib/$name"; done
+# /var/lib/containers is the store of Buildah and Podman, which a prune would clear of the host's own builds.
+for name in warren containerd cni containers; do
+  mkdir -p "$MACHINE/disk/$name" "/var/lib/$name"
+  mount --bind "$MACHINE/disk/$name" "/var/lib/$name"
+done
 
 # Hides the rest of a Warren that is installed on the host: its contexts, unit, downloads, group and program.
 mkdir -p ~/.config

@@ -34,7 +34,7 @@ machine_cgroups() {
 }
 
 machine_boot() {
-  mkdir -p "$MACHINE"/disk/{warren,containerd,cni,config}
+  mkdir -p "$MACHINE"/disk/{warren,config}
   CGROUP=$(basename "$MACHINE")
   export MACHINE CGROUP
   machine_remove_cgroups

@@ -2,6 +2,7 @@ import ArgumentParser
 import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import WarrenAPI
 import WarrenProto
 
@@ -28,6 +29,8 @@ struct ImagePrune: AsyncParsableCommand {
       try await client.require(.verification, options.callOptions)
       return try await client.call { try await $0.pruneImages(request, options: options.streamOptions) }
     }
+    let builds = dryRun || node != nil ? [] : await BuildahStore.pruneAll(includingNamed: true)
+    for line in builds { Terminal.note("✓ Builds removed: \(line)") }
     if format.quiet, format.output == .table {
       for reference in answer.references { Terminal.line(reference) }
     } else {

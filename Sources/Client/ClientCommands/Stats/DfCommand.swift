@@ -2,6 +2,7 @@ import ArgumentParser
 import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import WarrenAPI
 import WarrenProto
 
@@ -33,10 +34,22 @@ struct DfCommand: AsyncParsableCommand {
     let reports = try await options.withClient { try await $0.measureDisks(query, on: node) }
     if format.isText, !reports.isEmpty {
       Terminal.write(reports.map(text).joined(separator: "\n"))
+      Terminal.write(await buildsText())
     } else {
       try format.print(reports, rows: reports.map { Row(identifier: $0.nodeID) })
     }
     try MeasurementGaps.report(in: reports)
+  }
+
+  /// What Warren's builds hold on this machine. Podman and Buildah share one store.
+  private func buildsText() async -> String {
+    guard let store = BuildahStore.installed.first, let usage = try? await store.usage(), !usage.isEmpty else {
+      return ""
+    }
+    let total = ByteCount.text(usage.map(\.bytes).reduce(0, +))
+    let rows = usage.prefix(all ? .max : Self.shownPerKind).map { [$0.repository, ByteCount.text($0.bytes)] }
+    return "\nthis machine: at most \(total) of builds in \(store.program)'s store; 'warren image prune' removes them\n"
+      + TextTable.render(header: ["BUILD", "SIZE"], rows: rows, bold: Terminal.Stream.output.takesStyles)
   }
 
   private func text(of wire: Warren_V1_DiskReport) -> String {

@@ -7,14 +7,18 @@ package import WarrenProto
 extension WarrenClient {
   /// Pulls the image, or warns if the managers keep a built or loaded image of that name.
   /// - Parameter services: the services whose next deploy should use the pulled image.
+  /// - Returns: whether the image was pulled.
+  @discardableResult
   package func pull(
     _ image: String, on nodes: [NodeID], for services: [String], isQuiet: Bool, _ options: ClientSettings
-  ) async throws {
+  ) async throws -> Bool {
     do {
       try await pullOnEach(of: nodes, image, for: services, isQuiet: isQuiet, options)
       if !isQuiet { Terminal.note("✓ Image pulled: \(image)") }
+      return true
     } catch let error as WarrenError where error.reason == .imageNotFromRegistry {
       Terminal.warnings([error.message])
+      return false
     }
   }
 

@@ -1,4 +1,4 @@
-import ClusterModel
+package import ClusterModel
 import Foundation
 import ProgramSupport
 package import Subprocess
@@ -75,25 +75,58 @@ package enum LocalProgram {
     throw WarrenError(.failedPrecondition, "cannot \(what); \(words.joined(separator: " ").clipped(toBytes: 1024))")
   }
 
-  /// - Parameter what: the action to name in an error, such as `build the image of web` for "cannot build the image…".
+  /// - Parameters:
+  ///   - what: the action to name in an error, such as `build the image of web` for "cannot build the image…".
+  ///   - advice: ends the error if the program fails.
   package static func run(
     _ name: String, _ arguments: [String], environment: [String: String] = [:], input: some InputProtocol = .none,
-    to what: String
+    to what: String, advice: String? = nil
   ) async throws {
-    let environment = environment.merging([callerVariable: "1"]) { $1 }
-    let variables = Dictionary(environment.map { (Environment.Key(stringLiteral: $0.key), Optional($0.value)) }) { $1 }
-    let status: TerminationStatus
-    do {
-      status = try await Subprocess.run(
-        find(name).map { .path(FilePath($0)) } ?? .name(name), arguments: Arguments(arguments),
-        environment: .inherit.updating(variables), input: input,
-        output: .fileDescriptor(.standardError, closeAfterSpawningProcess: false),
+    let status = try await starting(name, arguments, environment: environment, to: what) { configuration in
+      try await Subprocess.run(
+        configuration, input: input, output: .fileDescriptor(.standardError, closeAfterSpawningProcess: false),
         error: .fileDescriptor(.standardError, closeAfterSpawningProcess: false)
       ).terminationStatus
-    } catch { throw WarrenError(.failedPrecondition, "cannot \(what); \(name) did not run; install it", cause: error) }
-    if !status.isSuccess {
-      throw WarrenError(
-        .failedPrecondition, "cannot \(what); \(name) failed, and says why above; no service was changed")
+    }
+    if !status.isSuccess { throw failure(of: name, to: what, advice: advice) }
+  }
+
+  /// Runs a program, and passes each line of both its output streams to `line`. Returns whether it succeeded.
+  package static func read(
+    _ name: String, _ arguments: [String], environment: [String: String], to what: String, line: (Substring) -> Void
+  ) async throws -> Bool {
+    try await starting(name, arguments, environment: environment, to: what) { configuration in
+      try await Subprocess.run(configuration, input: .none, output: .sequence, error: .combinedWithOutput) { child in
+        var pending: [UInt8] = []
+        for try await piece in child.standardOutput {
+          piece.withUnsafeBytes { pending += $0 }
+          var lines = pending.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+          // A progress bar may never end its line.
+          pending = lines.last?.count ?? 0 < 1 << 16 ? Array(lines.popLast() ?? []) : []
+          for bytes in lines { line(String(decoding: bytes, as: UTF8.self)[...]) }
+        }
+        if !pending.isEmpty { line(String(decoding: pending, as: UTF8.self)[...]) }
+      }.terminationStatus
+    }.isSuccess
+  }
+
+  /// The error for a program that has printed why it failed.
+  package static func failure(of name: String, to what: String, advice: String?) -> WarrenError {
+    let text = "cannot \(what); \(name) failed, and says why above; no service was changed"
+    return WarrenError(.failedPrecondition, text + (advice.map { "; \($0)" } ?? ""))
+  }
+
+  private static func starting(
+    _ name: String, _ arguments: [String], environment: [String: String], to what: String,
+    _ run: (Configuration) async throws -> TerminationStatus
+  ) async throws -> TerminationStatus {
+    let environment = environment.merging([callerVariable: "1"]) { $1 }
+    let variables = Dictionary(environment.map { (Environment.Key(stringLiteral: $0.key), Optional($0.value)) }) { $1 }
+    let configuration = Configuration(
+      executable: find(name).map { .path(FilePath($0)) } ?? .name(name), arguments: Arguments(arguments),
+      environment: .inherit.updating(variables))
+    do { return try await run(configuration) } catch {
+      throw WarrenError(.failedPrecondition, "cannot \(what); \(name) did not run; install it", cause: error)
     }
   }
 

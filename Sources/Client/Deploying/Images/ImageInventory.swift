@@ -1,7 +1,8 @@
 import ClientKit
 package import ClusterModel
 package import GRPCCore
-import OCI
+package import Manifests
+package import OCI
 package import WarrenAPI
 package import WarrenProto
 
@@ -15,9 +16,30 @@ package struct ImageInventory {
     return images.filter { (try? ImageReference($0.reference)) == wanted }
   }
 
-  /// Returns the name of the most recently built image in a service's repository.
-  package func lastBuild(of repository: String, deployed: Warren_V1_Service? = nil) -> String? {
-    var builds = images.filter { $0.reference.hasPrefix(repository + ":") && !$0.reference.contains("@") }
+  /// Returns the copy that last got this name.
+  package func newestCopy(of reference: String) -> Warren_V1_Image? {
+    copies(of: reference).max { Timestamp(wire: $0.createdAt) < Timestamp(wire: $1.createdAt) }
+  }
+
+  /// Returns the name of the most recent build that the service may run.
+  package func lastBuild(for service: DeclaredService, deployed: Warren_V1_Service? = nil) -> String? {
+    guard let repository = service.build?.repository else { return nil }
+    // A build without a mark might be for any `image`, so it counts only until the service's first build with one.
+    let hasMarks = lastBuild(deployed: deployed) { $0.repository == repository && $0.mark != nil } != nil
+    return lastBuild(deployed: deployed) { $0.serves(service.image, in: repository) && ($0.mark != nil || !hasMarks) }
+  }
+
+  /// Whether another image has been pulled, loaded or tagged under the service's `image` name since that build.
+  package func isSuperseded(_ build: String, for service: DeclaredService) -> Bool {
+    guard service.namesImage, let named = newestCopy(of: service.image), BuildName(build)?.mark != nil,
+      let built = copies(of: build).min(by: { Timestamp(wire: $0.createdAt) < Timestamp(wire: $1.createdAt) })
+    else { return false }
+    return named.digest != built.digest && Timestamp(wire: built.createdAt) < Timestamp(wire: named.createdAt)
+  }
+
+  func lastBuild(deployed: Warren_V1_Service? = nil, where isWanted: (BuildName) -> Bool) -> String? {
+    func matches(_ image: Warren_V1_Image) -> Bool { BuildName(image.reference).map(isWanted) ?? false }
+    var builds = images.filter(matches)
     // Prefer the build times in the cluster's store, since a worker could report false ones. Old builds have none.
     if builds.contains(where: \.hasRecordedAt) {
       builds = builds.filter(\.hasRecordedAt)
@@ -30,15 +52,15 @@ package struct ImageInventory {
       image.createdAt = deployed.hasRollout ? deployed.rollout.startedAt : deployed.meta.createdAt
       builds.append(image)
     }
-    return builds.filter { $0.reference.hasPrefix(repository + ":") }
-      .max { Timestamp(wire: $0.createdAt) < Timestamp(wire: $1.createdAt) }?.reference
+    return builds.filter(matches).max { Timestamp(wire: $0.createdAt) < Timestamp(wire: $1.createdAt) }?.reference
   }
 
-  /// Returns the name for a newly built image, normally `REPOSITORY:ID`. If an older build has that name, a suffix such
-  /// as `-2` is added. A reused name would keep its old timestamp, so the image would not count as the latest build.
-  package func reference(forBuild id: String, of repository: String) -> String {
-    let plain = "\(repository):\(id)"
-    if let last = lastBuild(of: repository), last.hasPrefix(plain) { return last }
+  /// Returns the name for a newly built image. If an older build has that name, a suffix such as `-2` is added. A reused
+  /// name would keep its old timestamp, so the image would not count as the latest build.
+  package func reference(forBuild name: BuildName) -> String {
+    let plain = "\(name)"
+    let last = lastBuild { $0.repository == name.repository && $0.mark == name.mark }
+    if let last, BuildName(last) == name { return last }
     let taken = Set(images.map(\.reference))
     guard taken.contains(plain) else { return plain }
     return (2...).lazy.map { "\(plain)-\($0)" }.first { !taken.contains($0) } ?? plain

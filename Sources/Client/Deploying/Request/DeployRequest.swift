@@ -21,6 +21,8 @@ package struct DeployRequest {
   package var ignoresDocker = false
   /// The images that were built, by service.
   package var images: [String: String] = [:]
+  /// The services that have `build`, but run the image that their `image` key names, because that is the newer one.
+  package var unbuiltServices: Set<String> = []
   /// The names of the services that are created stopped.
   package var stoppedServices: Set<String> = []
   /// The settings of the deploy as a whole. The services are not included; `wire(_:paths:localNode:)` adds them.
@@ -88,7 +90,7 @@ package struct DeployRequest {
         $0.fromCompose = service.isFromCompose
         $0.statesPullPolicy = service.statedPullPolicy != nil
         $0.gatewayOrder = service.gatewayOrder
-        $0.buildRepository = service.build?.repository ?? ""
+        if !unbuiltServices.contains(service.spec.name) { $0.buildRepository = service.build?.repository ?? "" }
         $0.noStart = stoppedServices.contains(service.spec.name)
         $0.builtImage = images[service.spec.name] ?? ""
       }

@@ -30,12 +30,20 @@ struct ComposeBuild: AsyncParsableCommand {
     DeployRequest.print(declared.warnings + declared.unsupported, as: "warning: ")
     let chosen = declared.services.filter { $0.build != nil && keys.contains(project.key($0.spec.name)) }
     if chosen.isEmpty { return Terminal.notes(["no service to build"]) }
+    for service in chosen {
+      guard let keys = service.build?.droppedKeys, !keys.isEmpty else { continue }
+      throw WarrenError(
+        .invalidArgument,
+        "the image of \(service.spec.name) would differ without \(keys.joined(separator: ", ")); nothing was built; "
+          + "leave that out, or build the image with 'warren docker build' and name it with image")
+    }
     try await project.options.withClient { client in
       var builder = ImageBuilder(client: client, options: project.options)
       builder.flags = ["--no-cache": noCache, "--pull": pull, "--quiet": quiet].filter(\.value).keys.sorted()
       builder.variables = Dictionary(ShellVariables.assignments(buildArg).map(\.keyAndValue)) { $1 }
       let nodes = try await client.clusterNodes(project.options.callOptions)
-      for image in try await builder.build(chosen, nodes).values.sorted() { Terminal.note("✓ Image built: \(image)") }
+      let images = try await builder.build(chosen, among: declared.services, nodes)
+      for image in images.values.sorted() { Terminal.note("✓ Image built: \(image)") }
     }
   }
 }

@@ -1,6 +1,7 @@
 import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
@@ -12,6 +13,7 @@ struct Pruning {
   enum Kind: Equatable {
     case containers, networks, images
     case volumes(includingNamed: Bool)
+    case builds(includingNamed: Bool)
 
     var noun: String {
       switch self {
@@ -19,6 +21,7 @@ struct Pruning {
       case .networks: "Networks"
       case .images: "Images"
       case .volumes: "Volumes"
+      case .builds: "Builds"
       }
     }
 
@@ -28,13 +31,14 @@ struct Pruning {
       case .networks: "unused networks"
       case .images: "images that no service, job or rollback needs"
       case .volumes(let includingNamed): "unused \(includingNamed ? "" : "anonymous ")volumes, to the trash"
+      case .builds: "what builds keep in this machine's builder"
       }
     }
 
     /// The supported filters. The nodes do not report the labels of images, and Docker has no `until` for volumes.
     var filters: [String] {
       switch self {
-      case .containers, .networks: ["until", "label", "label!"]
+      case .containers, .networks, .builds: ["until", "label", "label!"]
       case .images: ["until"]
       case .volumes: ["label", "label!"]
       }
@@ -53,6 +57,7 @@ struct Pruning {
       case .networks: names = try await pruneNetworks()
       case .volumes(let includingNamed): names = try await pruneVolumes(includingNamed: includingNamed)
       case .images: names = try await pruneImages(freedBytes: &freedBytes)
+      case .builds(let includingNamed): names = try await pruneBuilds(includingNamed: includingNamed)
       }
       if !names.isEmpty { (["Deleted \(kind.noun):"] + names + [""]).forEach(Terminal.safeLine) }
     }
@@ -132,6 +137,10 @@ struct Pruning {
     }
     freedBytes += answers.map(\.freedBytes).reduce(0, +)
     return Set(answers.flatMap(\.images).map { "untagged: \($0.shortName)" }).sorted()
+  }
+
+  private func pruneBuilds(includingNamed: Bool) async throws -> [String] {
+    await BuildahStore.pruneAll(includingNamed: includingNamed) { filter.passes(createdAt: $0.wire) }
   }
 
   /// Deletes the objects, and returns the deleted ones. Prints a note for an object that is already gone or in use.

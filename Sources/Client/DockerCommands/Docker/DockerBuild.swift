@@ -4,7 +4,6 @@ import ClusterModel
 import CommandKit
 import Deploying
 import Manifests
-import OCI
 
 struct DockerBuild: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -21,15 +20,22 @@ struct DockerBuild: AsyncParsableCommand {
   @Option(help: "Build up to this stage.") var target: String?
   @Option(help: "Build for this platform.") var platform: String?
   @Option(help: "The network of RUN steps.") var network: String?
+  @Option(help: ArgumentHelp("Give RUN steps a secret (repeatable).", valueName: "id=NAME,src=FILE"))
+  var secret: [String] = []
+  @Option(help: "auto, plain, tty or quiet. Buildah and Podman are always plain or quiet.") var progress: String?
   @Flag(help: "Use no cached layer.") var noCache = false
   @Flag(help: "Pull newer base images.") var pull = false
   @Flag(name: .shortAndLong, help: "Hide the builder's progress.") var quiet = false
   // Accepted for compatibility, and ignored: the builders remove intermediate containers anyway.
   @Flag(name: [.long, .customLong("force-rm")], help: .hidden) var rm = false
+  @Flag(help: "Load the image into the cluster, as every build does.") var load = false
 
   func validate() throws {
     if context.hasPrefix("-") || file == "-" {
       throw ValidationError("a build cannot read standard input; name a path")
+    }
+    if platform?.contains(",") == true {
+      throw ValidationError("a build is for one platform; name one, or leave --platform out")
     }
   }
 
@@ -37,20 +43,16 @@ struct DockerBuild: AsyncParsableCommand {
     for name in tag { try ImageText.check(image: name) }
     try await ContainerIndex.connected { index in
       var builder = ImageBuilder(client: index.client, options: index.options)
-      let values = [("file", file), ("target", target), ("platform", platform), ("network", network)]
+      let values = [
+        ("file", file), ("target", target), ("platform", platform), ("network", network), ("progress", progress),
+      ]
       builder.flags =
         values.compactMap { name, value in value.map { "--\(name)=\($0)" } } + label.map { "--label=\($0)" }
+      builder.flags += secret.map { "--secret=\($0)" }
       builder.flags += ["--no-cache": noCache, "--pull": pull, "--quiet": quiet].filter(\.value).keys.sorted()
       builder.variables = Dictionary(ShellVariables.assignments(buildArg).map(\.keyAndValue)) { $1 }
-      for name in tag {
-        // Use the full name, because buildah would put a short one under localhost/.
-        let full = try ImageReference(name).description
-        let build = ImageBuild(repository: "localhost/build", context: context)
-        _ = try await builder.build(build, of: name, index.nodes) { _ in full }
-        Terminal.safeNote("✓ Image built: \(name)")
-        // All tags must name the same image, so let the builds for the remaining tags use the cache.
-        builder.flags.removeAll { $0 == "--no-cache" || $0 == "--pull" }
-      }
+      try await builder.build(context: context, names: tag, index.nodes)
+      for name in tag { Terminal.safeNote("✓ Image built: \(name)") }
     }
   }
 }

@@ -17,6 +17,13 @@ struct DockerImageGroup: AsyncParsableCommand {
     subcommands: [DockerImagePrune.self])
 }
 
+struct DockerBuilderGroup: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "builder", abstract: "Manage builds.",
+    discussion: example("warren docker builder prune -f", note: "'builder build' and 'buildx build' run build."),
+    subcommands: [DockerBuilderPrune.self])
+}
+
 struct DockerSystemGroup: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "system", abstract: "Show disk usage, and remove what the cluster no longer uses.",
@@ -57,7 +64,19 @@ struct DockerImagePrune: AsyncParsableCommand {
   var all = false
   @OptionGroup var options: PruneOptions
 
-  func run() async throws { try await options.prune(all ? [.images] : []) }
+  func run() async throws { try await options.prune(all ? [.images, .builds(includingNamed: true)] : []) }
+}
+
+struct DockerBuilderPrune: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "prune", abstract: "Remove what Warren's builds keep in this user's Buildah or Podman.",
+    discussion: example("warren docker builder prune -f", note: "The nodes keep their images."))
+
+  @Flag(name: .shortAndLong, help: "Also the images of 'docker build', which other builds may use as bases.")
+  var all = false
+  @OptionGroup var options: PruneOptions
+
+  func run() async throws { try await options.prune([.builds(includingNamed: all)]) }
 }
 
 struct DockerNetworkPrune: AsyncParsableCommand {
@@ -83,7 +102,8 @@ struct DockerVolumePrune: AsyncParsableCommand {
 
 struct DockerSystemPrune: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "prune", abstract: "Prune containers and networks, and on request images and anonymous volumes.",
+    commandName: "prune",
+    abstract: "Prune containers, networks and builds, and on request images and anonymous volumes.",
     discussion: example(
       "warren docker system prune -af",
       note: "A stopped service of a stack is kept, and so are its image, networks and volumes."))
@@ -94,7 +114,8 @@ struct DockerSystemPrune: AsyncParsableCommand {
 
   /// The kinds to prune. Containers come first, because removing them leaves other objects unused.
   var kinds: [Pruning.Kind] {
-    [.containers, .networks] + (volumes ? [.volumes(includingNamed: false)] : []) + (all ? [.images] : [])
+    let others: [Pruning.Kind] = (volumes ? [.volumes(includingNamed: false)] : []) + (all ? [.images] : [])
+    return [.containers, .networks] + others + [.builds(includingNamed: all)]
   }
 
   func run() async throws { try await options.prune(kinds) }

@@ -26,8 +26,8 @@ struct ProjectDeploy {
     try await DockerGuard.check(request, among: deployment.nodes, client, project.options)
     var request = request
     if !ProjectImages.areLeftToNodes(request.documents, preparing) {
-      request.images = try await ProjectImages(request.documents, in: project, client)
-        .prepare(Set(keys.map(project.serviceName)), preparing, isDryRun: request.isDryRun)
+      try await ProjectImages(request.documents, in: project, client)
+        .prepare(Set(keys.map(project.serviceName)), preparing, for: &request)
     }
     self.request = request
   }

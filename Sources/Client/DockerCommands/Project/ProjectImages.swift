@@ -3,6 +3,7 @@ import ClusterModel
 import CommandKit
 import Deploying
 import Manifests
+import OCI
 import WarrenAPI
 import WarrenProto
 
@@ -41,43 +42,66 @@ struct ProjectImages {
     service.build != nil ? service : declared.services.first { $0.build != nil && $0.image == service.image }
   }
 
-  /// Pulls and builds images as the services' pull policies require. Nodes pull any other missing image themselves.
-  /// - Parameter isDryRun: if true, only looks up earlier builds.
-  /// - Returns: the built images, by service.
-  func prepare(_ names: Set<String>, _ preparing: PreparationOptions, isDryRun: Bool) async throws -> [String: String] {
-    var images: [String: String] = [:]
-    var builds: [DeclaredService] = []
-    var seen: Set<String> = []
-    for user in declared.services where names.contains(user.spec.name) {
-      let service = builder(of: user) ?? user
-      let name = service.spec.name
-      guard seen.insert(name).inserted else { continue }
-      let old = deployed.first { $0.spec.name == name }
-      images[name] = service.build.flatMap { inventory.lastBuild(of: $0.repository, deployed: old) }
-      if isDryRun { continue }
-      if try await needsBuild(service, wasBuilt: images[name] != nil, preparing) { builds.append(service) }
-    }
-    let builder = ImageBuilder(client: client, options: project.options, flags: preparing.quietBuild ? ["--quiet"] : [])
-    return images.merging(try await builder.build(builds, nodes)) { $1 }
+  /// Where a service's image comes from.
+  private enum Source {
+    case newBuild
+    case earlierBuild(String)
+    /// The image that has the name in the `image` key.
+    case named
   }
 
-  /// Returns whether the image must be built. As in Compose, first tries to pull it if the pull policy allows.
-  private func needsBuild(_ service: DeclaredService, wasBuilt: Bool, _ preparing: PreparationOptions) async throws
-    -> Bool
-  {
+  /// Pulls and builds images as the services' pull policies require, and notes in the request which ones to run. Nodes
+  /// pull any other missing image themselves. A dry run only looks up earlier builds.
+  func prepare(_ names: Set<String>, _ preparing: PreparationOptions, for request: inout DeployRequest) async throws {
+    var builds: [DeclaredService] = []
+    let users = declared.services.filter { names.contains($0.spec.name) }
+    for service in users.map({ builder(of: $0) ?? $0 }).distinct(by: \.spec.name) {
+      let source: Source? = request.isDryRun ? present(for: service) : try await source(for: service, preparing)
+      switch source {
+      case .newBuild: builds.append(service)
+      case .earlierBuild(let name):
+        request.images[service.spec.name] = name
+        guard service.namesImage, BuildName(name)?.mark == nil else { continue }
+        Terminal.notes([
+          "\(service.spec.name) keeps a build of an earlier Warren, which may be for another image than "
+            + "\(service.image); use --build once"
+        ])
+      case .named: request.unbuiltServices.insert(service.spec.name)
+      case nil: break
+      }
+    }
+    let flags = preparing.quietBuild ? ["--quiet"] : []
+    let built = try await ImageBuilder(client: client, options: project.options, flags: flags)
+      .build(builds, among: declared.services, nodes)
+    request.images.merge(built) { $1 }
+  }
+
+  /// The image that Docker would have under the service's name: the last one that was built or pulled.
+  private func present(for service: DeclaredService) -> Source? {
+    let old = deployed.first { $0.spec.name == service.spec.name }
+    if let build = inventory.lastBuild(for: service, deployed: old), !inventory.isSuperseded(build, for: service) {
+      return .earlierBuild(build)
+    }
+    return service.namesImage && !inventory.copies(of: service.image).isEmpty ? .named : nil
+  }
+
+  /// Decides as Compose does, which pulls before it builds if the pull policy allows.
+  private func source(for service: DeclaredService, _ preparing: PreparationOptions) async throws -> Source {
     let policy = Self.policy(of: service, preparing)
     let mayBuild = service.build != nil && !preparing.noBuild
-    if mayBuild, preparing.build || policy == "build" { return true }
-    if wasBuilt { return false }
-    let isMissing = inventory.copies(of: service.image).isEmpty
-    let mayPull = service.namesImage && policy != "never"
-    if mayPull, policy == "always" || isMissing && mayBuild {
+    if mayBuild, preparing.build || policy == "build" { return .newBuild }
+    let present = present(for: service)
+    let mayPull = service.namesImage && policy != "never" && (policy != "build" || service.build == nil)
+    if mayPull, policy == "always" || present == nil && service.build != nil {
       do {
-        try await pull(service.image, isQuiet: preparing.quietPull)
-      } catch  where mayBuild { return isMissing }
+        if try await pull(service.image, isQuiet: preparing.quietPull) { return .named }
+      } catch  where mayBuild || service.build != nil && present != nil {
+        if present != nil { Terminal.warn("\(service.spec.name) keeps its image \(service.image): \(error)") }
+      }
     }
-    guard isMissing, !mayPull else { return false }
-    if mayBuild { return true }
+    if let present { return present }
+    if mayBuild { return .newBuild }
+    if mayPull { return .named }
     throw WarrenError(
       .notFound,
       "no node has the image \(service.image) of \(service.spec.name), and it may be neither pulled nor built; "
@@ -87,7 +111,9 @@ struct ProjectImages {
   /// Pulls the image on each node that has the tag, so that no node keeps the old image. If no node has the tag, pulls
   /// it on one ready worker. The next deploy of the image's services pins the new digest, which the other nodes then
   /// fetch.
-  func pull(_ image: String, isQuiet: Bool) async throws {
+  /// - Returns: false if the pull was skipped, because the image was built or loaded.
+  @discardableResult
+  func pull(_ image: String, isQuiet: Bool) async throws -> Bool {
     let users = declared.services.filter { $0.image == image }.map(\.spec.name)
     let tasks = try await project.containers(of: deployed.filter { users.contains($0.spec.name) }, client).map(\.task)
     let holders = Set(inventory.copies(of: image).map { NodeID($0.nodeID) } + tasks.compactMap(\.nodeID))
@@ -96,7 +122,7 @@ struct ProjectImages {
       throw WarrenError(.unavailable, "no node that runs tasks is ready to pull \(image); see 'warren node list'")
     }
     let targets = ready.map(\.id).filter(holders.contains)
-    try await client.pull(
+    return try await client.pull(
       image, on: targets.isEmpty ? [fallback] : targets, for: users + declared.disabledServices, isQuiet: isQuiet,
       project.options)
   }

@@ -129,6 +129,7 @@ struct ComposeService {
     var (spec, build) = (spec, build)
     build?.repository =
       "localhost/" + "\(project.name) \(key)".lowercased().split { !$0.isLetter && !$0.isNumber }.joined(separator: "-")
+    build?.defaultName = "\(project.name)-\(key)".lowercased()
     if spec.task.container.image.isEmpty {
       guard let build else {
         throw DocumentError(place, "service \(key) has no image; name one with image: NAME[:TAG], or give build")

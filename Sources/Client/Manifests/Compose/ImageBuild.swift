@@ -3,12 +3,16 @@
 package struct ImageBuild: Sendable {
   /// The image's name without a tag. Each build is tagged with its image id, so a new image changes the service's spec.
   package internal(set) var repository = ""
+  /// The name that Compose gives the image if the service has no `image` key.
+  package internal(set) var defaultName = ""
   /// The build context: an absolute path or a URL.
   package let context: String
   package internal(set) var arguments: [String] = []
   /// The `--build-arg` values. They may be secret, so they are kept out of the command line in `arguments`.
   package private(set) var variables: [String: String] = [:]
   package private(set) var inlineDockerfile: String?
+  /// The unsupported keys. Without them, the builder would make another image than the file describes.
+  package private(set) var droppedKeys: [String] = []
 
   package init(repository: String, context: String) {
     self.repository = repository
@@ -41,6 +45,7 @@ package struct ImageBuild: Sendable {
         reading.warn(field.value, "has no effect: the image is built for the service's platform, or this machine's")
       case "additional_contexts", "secrets", "ssh", "extra_hosts", "entitlements", "privileged", "ulimits",
         "no_cache_filter":
+        droppedKeys.append(field.key)
         reading.leaveOut(field, "build the image yourself, load it with 'warren image load', and name it with image")
       default:
         throw DocumentError.unknown(

@@ -32,6 +32,15 @@ package struct ImageUses {
     for (image, service) in named {
       for name in (try? ImageReference(image))?.storedNames ?? [] { users[name] = min(users[name] ?? service, service) }
     }
+    // A build also has the name in its service's `image` key, which is needed for as long as the build is.
+    let others = view.images.filter { !$0.isReplaced && !$0.name.hasPrefix("localhost/") }
+    for build in view.images {
+      guard let name = BuildName(build.id.rawValue), let service = users[build.id.rawValue] else { continue }
+      for other in others where !other.digests.isDisjoint(with: build.digests) && name.isMarked(for: other.id.rawValue)
+      {
+        users[other.id.rawValue] = users[other.id.rawValue] ?? service
+      }
+    }
   }
 
   package func user(of image: String) -> String? { users[image] }

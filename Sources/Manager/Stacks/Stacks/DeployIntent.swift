@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import OCI
 import WarrenProto
 
 /// Adapts the declared services to the cluster's current state. Clients before 0.4.0 do this on the client side.
@@ -118,7 +119,7 @@ struct DeployIntent: Sendable {
     guard let builder else { return nil }
     if !builder.builtImage.isEmpty { return builder.builtImage }
     let earlier = view.service(named: builder.spec.name)?.spec.task.container.image
-    return earlier?.hasPrefix(builder.buildRepository + ":") == true ? earlier : nil
+    return earlier.flatMap(BuildName.init)?.serves(image, in: builder.buildRepository) == true ? earlier : nil
   }
 
   /// Keeps the old pull policy, so that switching between `stack deploy` and `compose up` replaces no task.

@@ -1,14 +1,11 @@
 import ClusterModel
-import Containerd
 import Foundation
 import ProgramSupport
-import WarrenAPI
-import WarrenProto
 
 /// Finds Docker's containers that would compete with this node's tasks after a boot.
 enum DockerCheck {
   /// Returns no checks on a machine without Docker.
-  static func checks(containerdSocket: String, dataDirectory: String) async -> [DoctorCheck] {
+  static func checks(beside tasks: [ClusterTask], dataDirectory: String) -> [DoctorCheck] {
     let records = (try? FileManager.default.contentsOfDirectory(atPath: "\(dataDirectory)/takeovers")) ?? []
     if let project = records.sorted().first(where: { $0.hasSuffix(".json") })?.dropLast(".json".count) {
       let detail = "the takeover of \(project) has not finished, so it may run neither in Docker nor in Warren"
@@ -19,10 +16,6 @@ enum DockerCheck {
     let containers = installations.flatMap { docker in
       docker.storedContainers.filter { $0.startsAtBoot || $0.isRunning && docker.socket != nil }
     }
-    if containers.isEmpty { return [check([], beside: [])] }
-    // If containerd does not answer, assume that no task runs.
-    let memos = try? await withDeadline(.seconds(5)) { try await ContainerdProbe.memos(containerdSocket) }
-    let tasks = (memos ?? []).compactMap { try? ClusterTask(wire: Warren_V1_Task(serializedBytes: $0)) }
     return [check(containers, beside: tasks)]
   }
 

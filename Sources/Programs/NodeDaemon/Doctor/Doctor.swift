@@ -1,6 +1,8 @@
 import ClusterModel
 import Containerd
 import HostNetwork
+import WarrenAPI
+import WarrenProto
 
 /// Checks whether this machine can run a node.
 package enum Doctor {
@@ -9,7 +11,10 @@ package enum Doctor {
     let probe = try probe(dataDir, settings)
     guard probe.runsContainers else { return DoctorRules.managerOnlyChecks(await probe.facts()) }
     let machine = DoctorRules.checks(await probe.facts())
-    return await machine + DockerCheck.checks(containerdSocket: probe.containerdSocket, dataDirectory: dataDir)
+    // If containerd does not answer, assume that no task runs.
+    let memos = try? await withDeadline(.seconds(5)) { try await ContainerdProbe.memos(probe.containerdSocket) }
+    let tasks = (memos ?? []).compactMap { try? ClusterTask(wire: Warren_V1_Task(serializedBytes: $0)) }
+    return await machine + DockerCheck.checks(beside: tasks, dataDirectory: dataDir) + BuilderCheck.checks(for: tasks)
   }
 
   private static func probe(_ dataDir: String, _ said: DaemonSettings) throws -> DoctorProbe {

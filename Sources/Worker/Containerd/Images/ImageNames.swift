@@ -1,4 +1,5 @@
 import ClusterModel
+import FoundationEssentials
 import GRPCCore
 import OCI
 import SwiftProtobuf
@@ -10,6 +11,7 @@ struct ImageNames: Sendable {
   struct Entry: Sendable {
     var name: String
     var target: Descriptor
+    /// When the name began to stand for this image.
     var createdAt: Timestamp
     /// When the image was last pulled, or when it last stopped being used.
     var usedAt: Timestamp
@@ -21,6 +23,8 @@ struct ImageNames: Sendable {
 
   private static let sourceLabel = "warren.source"
   private static let usedLabel = "warren.used"
+  /// The Unix time in milliseconds at which the name moved to its image. containerd keeps only the name's first time.
+  private static let movedLabel = "warren.moved"
 
   /// Whether the image came from a registry. Otherwise this node may have the only copy.
   func isPulled(_ entry: Entry) async throws -> Bool {
@@ -61,9 +65,11 @@ struct ImageNames: Sendable {
     do {
       try await client.unary("name image \(name)", lease: lease, client.images.create) { $0.image = image }
     } catch let error as WarrenError where error.code == .alreadyExists {
+      let isMove = try await entry(name)?.target.digest != target.digest
       try await client.unary("name image \(name)", lease: lease, client.images.update) {
         $0.image = image
-        $0.updateMask.paths = ["target", "labels.\(Self.sourceLabel)"]
+        $0.image.labels[Self.movedLabel] = "\(Int64(Date.now.timeIntervalSince1970 * 1000))"
+        $0.updateMask.paths = ["target", "labels.\(Self.sourceLabel)"] + (isMove ? ["labels.\(Self.movedLabel)"] : [])
       }
     }
   }
@@ -95,8 +101,9 @@ struct ImageNames: Sendable {
   private static func entry(_ image: Containerd_Services_Images_V1_Image) throws -> Entry {
     let target = Descriptor(
       mediaType: image.target.mediaType, digest: try Digest(image.target.digest), size: image.target.size)
+    let moved = image.labels[movedLabel].flatMap { Int64($0) }.map { Timestamp.epoch + .milliseconds($0) }
     return Entry(
-      name: image.name, target: target, createdAt: Timestamp(image.createdAt),
+      name: image.name, target: target, createdAt: moved ?? Timestamp(image.createdAt),
       usedAt: Timestamp(image.updatedAt),
       source: image.labels[sourceLabel].flatMap(Source.init))
   }

@@ -3,6 +3,7 @@ import ClusterModel
 import FoundationEssentials
 import NIOCore
 import NIOHTTP1
+import RegistryHosts
 
 /// Turns a registry's `WWW-Authenticate` challenges into `Authorization` headers, and caches them for one pull.
 /// https://distribution.github.io/distribution/spec/auth/token/

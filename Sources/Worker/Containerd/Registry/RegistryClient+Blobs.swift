@@ -4,6 +4,7 @@ import NIOConcurrencyHelpers
 package import NIOCore
 import NIOHTTP1
 package import OCI
+import RegistryHosts
 
 /// The destination of a download. It keeps the bytes of a failed attempt, and checks the digest at the end.
 package protocol BlobSink: Sendable {

@@ -4,6 +4,7 @@ import ImageArchives
 import NIOCore
 import NIOHTTP1
 package import OCI
+import RegistryHosts
 
 extension RegistryClient {
   /// The size limit of a manifest, which is the same limit that registries apply.

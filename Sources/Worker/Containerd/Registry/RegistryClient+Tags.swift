@@ -3,6 +3,7 @@ import ClusterModel
 import FoundationEssentials
 import NIOHTTP1
 import OCI
+import RegistryHosts
 
 // https://github.com/opencontainers/distribution-spec/blob/main/spec.md#listing-tags
 extension RegistryClient {

@@ -4,6 +4,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import OCI
+import RegistryHosts
 
 /// Reads images of one registry, through its mirrors, for the duration of one pull.
 ///

@@ -4,6 +4,7 @@ import FoundationEssentials
 import NIOCore
 import NIOHTTP1
 import NIOSSL
+import RegistryHosts
 
 /// Sends one request and follows its redirects. Credentials for one server never go to another.
 struct RegistryTransport: Sendable {

@@ -1,4 +1,4 @@
-import ClusterModel
+package import ClusterModel
 import Containerd
 import NIOConcurrencyHelpers
 

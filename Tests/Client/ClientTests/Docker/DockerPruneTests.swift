@@ -60,7 +60,8 @@ struct DockerPruneTests {
   }
 
   @Test func systemPruneNeverDeletesNamedVolumes() throws {
-    #expect(try DockerSystemPrune.parse(["-a"]).kinds == [.containers, .networks, .images])
+    #expect(
+      try DockerSystemPrune.parse(["-a"]).kinds == [.containers, .networks, .images, .builds(includingNamed: true)])
     #expect(try DockerSystemPrune.parse(["-a", "--volumes"]).kinds.contains(.volumes(includingNamed: false)))
   }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterModel
+import OCI
 import SwiftProtobuf
 import Testing
 import WarrenAPI
@@ -51,16 +52,16 @@ struct ProjectTests {
     var inventory = ImageInventory()
     for (time, id) in ["a", "b", "b", "a", "a"].enumerated() {
       var image = Warren_V1_Image()
-      image.reference = inventory.reference(forBuild: id, of: "localhost/web")
+      image.reference = inventory.reference(forBuild: BuildName(repository: "localhost/web", id: id, for: "web"))
       image.createdAt.seconds = Int64(time)
       if inventory.copies(of: image.reference).isEmpty { inventory.images.append(image) }
-      #expect(inventory.lastBuild(of: "localhost/web") == image.reference)
+      #expect(inventory.lastBuild { _ in true } == image.reference)
     }
     #expect(inventory.images.count == 3)
     var deployed = Warren_V1_Service()
     deployed.spec.task.container.image = "localhost/web:c"
     deployed.meta.createdAt.seconds = 9
-    #expect(inventory.lastBuild(of: "localhost/web", deployed: deployed) == "localhost/web:c")
+    #expect(inventory.lastBuild(deployed: deployed) { _ in true } == "localhost/web:c")
   }
 
   @Test func `The latest build is found from the cluster's records, not from workers' reports`() {
@@ -72,7 +73,7 @@ struct ProjectTests {
       if tag != "unrecorded" { image.recordedAt.seconds = Int64(10 - time) }
       inventory.images.append(image)
     }
-    #expect(inventory.lastBuild(of: "localhost/web") == "localhost/web:new")
+    #expect(inventory.lastBuild { _ in true } == "localhost/web:new")
   }
 
   @Test func `down -v deletes only volumes that the file declares and the stack owns`() throws {

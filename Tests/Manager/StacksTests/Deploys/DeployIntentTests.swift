@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import OCI
 import Testing
 import WarrenAPI
 import WarrenProto
@@ -97,6 +98,18 @@ import WarrenProto
       request.intent.services[0].builtImage = image
       try fixture.commit(request)
       #expect(try [container(), container("worker")].map(\.image) == ["localhost/web:1", "localhost/web:1"])
+    }
+  }
+
+  @Test mutating func aBuildIsNotKeptAfterTheServicesImageKeyHasChanged() throws {
+    let build = BuildName(repository: "localhost/web", id: "a", for: "own:1").description
+    for (image, built, expected) in [("own:1", build, build), ("own:1", "", build), ("own:2", "", "own:2")] {
+      file.services = [StackFixture.service("web", image: image)]
+      var request = request()
+      request.intent.services[0].buildRepository = "localhost/web"
+      request.intent.services[0].builtImage = built
+      try fixture.commit(request)
+      #expect(try container().image == expected)
     }
   }
 

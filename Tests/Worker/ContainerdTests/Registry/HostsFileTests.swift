@@ -1,4 +1,5 @@
 import ClusterModel
+import RegistryHosts
 import Testing
 
 @testable import Containerd

@@ -50,7 +50,7 @@ router 1 ip link set wan down
 check "without the line, it names the image that it kept" \
   refuses_matching 0 "kept its node's image app:1 (sha256:.*no route" api service update tag --image app:1
 router 1 ip link set wan up
-api service delete tag >/dev/null
+api service delete tag >/dev/null 2>&1
 
 echo "  -- failed pulls"
 hub_publish private/app:1 one
@@ -68,7 +68,7 @@ api service create failing --image large:1 --detach >/dev/null
 was_tried() { [ "$(grep -c '^HEAD .* 200$' "$HUB/requests")" -ge "$1" ]; }
 check "a task is retried while the CDN refuses" eventually 60 was_tried 3
 check "which costs no further GET" equal "$(hub_manifest_gets)" 2
-api service delete failing >/dev/null
+api service delete failing >/dev/null 2>&1
 check "the error names the CDN" refuses 7 'cdn.docker.test (used by the registry registry-1.docker.io) answered 403' \
   api image pull large:1
 rm "$HUB/blocked"

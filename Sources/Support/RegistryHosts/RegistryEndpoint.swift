@@ -62,14 +62,6 @@ package struct RegistryEndpoint: Hashable, Sendable {
     self.init(scheme: Self.isLoopback(registry) && !registry.hasSuffix(":443") ? .http : .https, authority: registry)
   }
 
-  var origin: String { RegistryTransport.origin(of: "\(scheme.rawValue)://\(authority)") }
-
-  /// `resource` is `manifests/latest`, `blobs/sha256:…` or `tags/list?n=100`.
-  func url(repository: String, _ resource: String) -> String {
-    let namespace = mirrorOf.map { "\(resource.contains("?") ? "&" : "?")ns=\($0)" } ?? ""
-    return "\(scheme.rawValue)://\(authority)\(path)/\(repository)/\(resource)\(namespace)"
-  }
-
   private static func isLoopback(_ authority: String) -> Bool {
     if authority.hasPrefix("[") { return authority.prefix { $0 != "]" } == "[::1" }
     let host = authority.prefix { $0 != ":" }

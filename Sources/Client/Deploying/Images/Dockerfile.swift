@@ -1,0 +1,137 @@
+import Crypto
+import FoundationEssentials
+import OCI
+
+/// The little that Warren reads in a Dockerfile: its bases, its arguments, and syntax that old builders lack.
+/// https://docs.docker.com/reference/dockerfile/
+struct Dockerfile {
+  enum Feature: String {
+    case heredoc = "a heredoc"
+    case link = "--link"
+  }
+
+  private struct Instruction {
+    let line: Int
+    /// As written, with continuation lines and heredocs.
+    var text = ""
+    var words: [String] = []
+    var hasHeredoc = false
+
+    var keyword: String { words.first?.uppercased() ?? "" }
+    var flags: ArraySlice<String> { words.dropFirst().prefix { $0.hasPrefix("--") } }
+    var operands: ArraySlice<String> { words.dropFirst(1 + flags.count) }
+    /// The names that an `ARG` declares.
+    var names: [String] { operands.map { String($0.prefix { $0 != "=" }) } }
+  }
+
+  private let instructions: [Instruction]
+  private let arguments: [String: String]
+  /// The `ARG` instructions before the first `FROM`.
+  private let globals: [Instruction]
+  /// Their values. One that depends on the builder, such as `TARGETARCH`, is missing.
+  private var globalValues: [String: String] = [:]
+
+  /// - Parameter arguments: the values of `--build-arg`.
+  init(_ text: String, arguments: [String: String]) {
+    instructions = Self.split(text)
+    self.arguments = arguments
+    globals = instructions.prefix { $0.keyword != "FROM" }.filter { $0.keyword == "ARG" }
+    for word in globals.flatMap(\.operands) {
+      let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+      globalValues[parts[0]] = arguments[parts[0]] ?? parts.dropFirst().first.flatMap(expand)
+    }
+  }
+
+  /// The images that `FROM` and `COPY --from` name.
+  var bases: [ImageReference] {
+    instructions.compactMap { instruction in source(of: instruction).flatMap { image(named: $0.value, in: instruction) }
+    }
+  }
+
+  var features: [(feature: Feature, line: Int)] {
+    instructions.compactMap { instruction in
+      if instruction.hasHeredoc { return (.heredoc, instruction.line) }
+      return instruction.flags.contains { $0.wholeMatch(of: /--link(=.*)?/) != nil } ? (.link, instruction.line) : nil
+    }
+  }
+
+  /// The text to give Buildah or Podman, so that they build what Docker would.
+  ///
+  /// Bases get their full names, because distributions alias some short names to other registries than Docker Hub.
+  /// Each `ARG` is followed by another whose name depends on the value: Buildah's cache compares only the names, and
+  /// would reuse a step such as `ENV A=$A` after `A` has changed (https://github.com/containers/buildah/issues/5501).
+  /// - Parameter isLocal: whether the builder has this base under `localhost/`, as it names an image built by hand.
+  func forBuildah(isLocal: (String) -> Bool) -> String {
+    instructions.enumerated().map { index, instruction in
+      if instruction.keyword == "ARG", instructions[..<index].contains(where: { $0.keyword == "FROM" }) {
+        return instruction.text + "ARG WARREN_\(fingerprint(of: instruction))=\n"
+      }
+      guard let (word, value) = source(of: instruction), !instruction.hasHeredoc else { return instruction.text }
+      let name = isLocal(value) ? value : image(named: value, in: instruction)?.description ?? value
+      guard instruction.keyword == "FROM" else { return instruction.text.replacing(word, with: "--from=\(name)") }
+      return (["FROM"] + instruction.flags + [name] + instruction.operands.dropFirst()).joined(separator: " ") + "\n"
+    }.joined()
+  }
+
+  /// A digest of all that can determine the values of an `ARG`, apart from the instructions before it in its stage.
+  private func fingerprint(of instruction: Instruction) -> String {
+    let inherits = globals.contains { !Set($0.names).isDisjoint(with: instruction.names) }
+    let inputs = ([instruction] + (inherits ? globals : [])).map { [$0.words, $0.names.map { arguments[$0] }] }
+    return SHA256.hash(data: Data("\(inputs)".utf8)).prefix(8).map { String($0, radix: 16) }.joined()
+  }
+
+  /// The word that names the stage or image from which an instruction reads, and that name. Nil if there is none, or
+  /// if only the builder can expand it.
+  private func source(of instruction: Instruction) -> (word: String, value: String)? {
+    if instruction.keyword == "FROM", let word = instruction.operands.first { return expand(word).map { (word, $0) } }
+    guard let word = instruction.flags.first(where: { $0.hasPrefix("--from=") }), !word.contains("$") else {
+      return nil
+    }
+    return (word, String(word.dropFirst("--from=".count)))
+  }
+
+  /// Nil if the name stands for an earlier stage, or for no image.
+  private func image(named name: String, in instruction: Instruction) -> ImageReference? {
+    let stages = instructions.filter { $0.keyword == "FROM" && $0.operands.count == 3 && $0.line < instruction.line }
+    let isStage = Int(name) != nil || stages.contains { $0.operands.last?.lowercased() == name.lowercased() }
+    return isStage || name == "scratch" ? nil : try? ImageReference(name)
+  }
+
+  /// Expands `$A`, `${A}` and `${A:-default}`. Nil for an unknown variable, or for any other form.
+  private func expand(_ word: String) -> String? {
+    let unquoted = word.wholeMatch(of: /"(.*)"/)?.1 ?? word[...]
+    let expanded = unquoted.replacing(/\$(\w+)|\$\{(\w+)(?::-([^}$]*))?\}/) { match in
+      let name = String(match.1 ?? match.2 ?? "")
+      guard let value = globalValues[name] else { return String(match.0) }
+      return value.isEmpty ? String(match.3 ?? "") : value
+    }
+    return expanded.contains { "$\"'\\".contains($0) } ? nil : String(expanded)
+  }
+
+  /// Splits the text so that the instructions' texts add up to it again. A comment is an instruction without words.
+  private static func split(_ text: String) -> [Instruction] {
+    var lines = text.trimmingPrefix("\u{FEFF}").split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" }[
+      ...]
+    var instructions: [Instruction] = []
+    while !lines.isEmpty {
+      var instruction = Instruction(line: lines.startIndex + 1)
+      var joined = ""
+      while let line = lines.popFirst() {
+        instruction.text += line + "\n"
+        if line.wholeMatch(of: /\s*(#.*)?/) != nil { if joined.isEmpty { break } else { continue } }
+        let continued = line.wholeMatch(of: /(.*)\\\s*/)?.1
+        joined += continued ?? line
+        if continued == nil { break }
+      }
+      instruction.words = joined.split(whereSeparator: \.isWhitespace).map(String.init)
+      for match in joined.matches(of: /\s\d?<<-?\s*["']?(\w+)/) {
+        guard let end = lines.firstIndex(where: { $0.drop { $0 == "\t" } == match.1 }) else { continue }
+        instruction.text += lines[...end].map { $0 + "\n" }.joined()
+        instruction.hasHeredoc = true
+        lines = lines[(end + 1)...]
+      }
+      instructions.append(instruction)
+    }
+    return instructions
+  }
+}
