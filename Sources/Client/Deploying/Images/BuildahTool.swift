@@ -49,6 +49,8 @@ struct BuildahTool: BuildTool {
     var flags = job.flags.filter { !["--quiet", "--pull"].contains($0) && !$0.hasPrefix("--progress=") }
     // What a plain `--pull` and its absence mean differs between versions.
     flags.append(job.flags.contains("--pull") ? "--pull=always" : "--pull=missing")
+    // Otherwise a failed step or an empty stage leaves a container, which keeps its image from being removed.
+    flags.append("--force-rm")
     // Docker's format preserves HEALTHCHECK. The cache is safe with arguments only after `Dockerfile.forBuildah`.
     flags += ["--format=docker", "--layers=\(job.dockerfile != nil || job.arguments.flags.isEmpty)"]
     if let dockerfile = job.dockerfile {

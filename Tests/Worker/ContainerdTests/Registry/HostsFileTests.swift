@@ -1,8 +1,8 @@
 import ClusterModel
-import RegistryHosts
 import Testing
 
 @testable import Containerd
+@testable import RegistryHosts
 
 @Suite struct HostsFileTests {
   @Test func hostsTOMLYieldsTheMirrorsInFileOrderFollowedByTheUpstreamRegistry() throws {

@@ -61,7 +61,7 @@ import Testing
           client: box.client, leases: Leases(client: box.client, owner: ""), platform: .current,
           snapshotter: "overlayfs")
         let puller = ImagePuller(
-          installer: installer, registry: RegistryConfiguration(hostDirectories: []), turns: turns)
+          installer: installer, registry: RegistryConfiguration(hostDirectories: []), turns: turns, cache: .init())
         let error = await #expect(throws: WarrenError.self) {
           try await puller.pull(reference, as: "\(reference)", meter: PullMeter { _ in })
         }
