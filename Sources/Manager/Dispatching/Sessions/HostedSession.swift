@@ -74,11 +74,7 @@ struct HostedSession: Sendable {
           if case .request(let request, let number) = try take(message) { queue.yield((request, number)) }
         }
       },
-      {
-        for try await assignment in assignments {
-          for part in try assignment.wire() { try await response.write(.with { $0.assignment = part }) }
-        }
-      },
+      { try await send(assignments) },
       { for await (request, number) in requests { try await answer(request, number) } },
       {
         defer { service.workers.disconnect(peer, session: session) }
@@ -89,6 +85,17 @@ struct HostedSession: Sendable {
           try await response.write(.with { $0.managers.managers = list.map(\.wire) })
         }
       })
+  }
+
+  private func send(_ assignments: AsyncThrowingStream<Assignment, any Error>) async throws {
+    for try await assignment in assignments {
+      do {
+        for part in try assignment.wire() { try await response.write(.with { $0.assignment = part }) }
+      } catch  where Task.isCancelled {
+        // Read on, because a cancelled read tells the dispatcher that the session is over. Otherwise it would learn
+        // that only after `answer` has stopped waiting for the store.
+      }
+    }
   }
 
   private func take(_ message: Warren_V1_WorkerMessage) throws -> SessionGate.Action {

@@ -69,7 +69,11 @@ final class TestManager: Sendable {
   /// Closes all connections and the listener, which looks like `kill -9` to a worker.
   func kill() async {
     // A cancelled server drops the connection that it is just accepting, and NIO ends the process if that is open.
-    for channel in connections.withLockedValue({ $0.take() }) ?? [] { try? await channel.close() }
+    // `close()` returns before the connection's handlers have seen that it is closed, so wait for `closeFuture`.
+    for channel in connections.withLockedValue({ $0.take() }) ?? [] {
+      channel.close(promise: nil)
+      try? await channel.closeFuture.get()
+    }
     life.cancel()
     _ = await life.result
   }
