@@ -20,9 +20,11 @@ enum Credentials {
     #/
     (?i)
     # As in password=, "token": and --requirepass.
-    (?: pass(?:word|wd|phrase)? | pwd | secret | token | [_-]key | apikey | authorization ) ["'\]]* \s* [=:\s] \s*
+    (?: pass(?:word|wd|phrase)? | pwd? | secret | token | [_-]key | apikey | authorization ) ["'\]]* \s* [=:\s] \s*
     | bearer \s
-    | (?:mysql|mariadb) .*? \s-p
+    | (?:mysql|mariadb|mongo) .*? \s-p\s*
+    # Notification URLs, as of Shoutrrr and Apprise, have the token in the path.
+    | (?:gotify|discord|slack|telegram|tgram|pushover|ntfy)s? ://
     | redis-cli .*? \s-a\s
     | curl .*? \s(?:-u|--user)\s
     /#

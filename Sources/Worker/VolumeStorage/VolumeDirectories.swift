@@ -43,7 +43,7 @@ package struct VolumeDirectories: Sendable {
     return "\(root)/\(id)"
   }
 
-  func data(_ id: String) throws(WarrenError) -> String { "\(try path(id))/data" }
+  package func data(_ id: String) throws(WarrenError) -> String { "\(try path(id))/data" }
   func exists(_ id: String) -> Bool { (try? data(id)).map(FileManager.default.fileExists) ?? false }
 
   package func list(_ only: String?, withSizes: Bool) async -> [VolumeCopy] {

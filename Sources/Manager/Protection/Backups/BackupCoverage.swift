@@ -66,11 +66,10 @@ struct BackupCoverage {
 
   /// The data that services write to, that has not opted out, and that a backup of `saved` does not contain.
   func leftOut(by saved: [BackupPlan.Item]) -> [Entry] {
-    let settled = (saved + entries.map(\.item).filter { $0.policy.method == .off }).map(\.volume)
-    let ids = Set(settled.map(\.id))
+    let settled = optedOut.union(saved.map(\.volume.id))
     return entries.filter { entry in
       let volume = entry.item.volume
-      return entry.isWritten && !ids.contains(volume.id) && !settled.contains(where: volume.isInside)
+      return entry.isWritten && !settled.contains(volume.id) && !saved.contains { volume.isInside($0.volume) }
     }
   }
 
@@ -133,7 +132,7 @@ struct BackupCoverage {
     guard volume.kind == .absolutePath, policy == nil else { return nil }
     let outer = view.outermost(volume)
     if outer.id != volume.id { return "it is a part of \(outer.backupName), and has no backup of its own" }
-    return "it is an absolute path; cover it with 'warren volume update \(volume.backupName) --backup'"
+    return "it is an absolute path; cover it with 'warren volume update \(volume.backupName.shellWord) --backup'"
   }
 
   /// Groups the data that must be copied at the same moment. A group is named after its first member.

@@ -81,8 +81,11 @@ package struct BackupRun: Sendable {
     plan.rereadsAll = rereadsAll
     var open = items
     var reason = "node \(node) ended the backup early; see: warren backup list"
+    var hasBegun = false
     do {
-      for try await progress in try await context.operations(on: node).runBackup(plan) {
+      let operations = try context.operations(on: node)
+      hasBegun = true
+      for try await progress in try await operations.runBackup(plan) {
         if let result = progress.result {
           guard let index = open.firstIndex(where: { plan.blankRecord(of: $0).id == result.id }) else { continue }
           try await context.store.update { try BackupRecords.report(result, in: &$0) }
@@ -93,10 +96,14 @@ package struct BackupRun: Sendable {
     } catch let error as WarrenError {
       reason = error.message
     }
-    // Report the unfinished items as failed, but do not store that: the node may still succeed and report it later.
     for item in open {
       var result = plan.blankRecord(of: item)
       result.fail(reason)
+      // A node that has begun may still succeed, and stores the result itself.
+      if !hasBegun {
+        result.attemptedAt = context.store.now()
+        try await context.store.update { [result] in try BackupRecords.report(result, in: &$0) }
+      }
       try await report(BackupProgress(item.volume.backupName, result: result))
     }
   }

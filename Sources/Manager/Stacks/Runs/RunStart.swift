@@ -65,6 +65,7 @@ package struct RunStart: Sendable {
     task.spec.ports = ports
     task.spec = try PortAssignment.assigningPorts(of: task.spec, in: view)
     if request.servicePorts { task.spec.ports += service.spec.task.ports }
+    if let address = hostAddress(for: service.spec, in: view) { task.spec.bindPorts(to: address) }
     for index in task.spec.ports.indices { task.spec.ports[index].isMesh = false }
     let spec = ServiceSpec(name: stored.spec.name, task: task.spec)
     try spec.validate()
@@ -74,6 +75,13 @@ package struct RunStart: Sendable {
     // Retry the transaction if the service changes meanwhile, for example if it is deleted or starts a scheduled run.
     if stored.meta.version != 0 { try transaction.check(stored) }
     return template.findings
+  }
+
+  /// The address to which the service's gateway network binds published ports; see `DeclaredResources.hostAddress`.
+  private func hostAddress(for spec: ServiceSpec, in view: StoreView) -> String? {
+    var service = declared?.services.first ?? Deploy.Service(spec: spec, version: 0, newID: "")
+    if service.gatewayOrder.isEmpty { service.gatewayOrder = spec.task.networks.map(\.name).sorted() }
+    return DeclaredResources().hostAddress(for: service, in: view)
   }
 
   private func override(_ container: inout ContainerSpec) {

@@ -20,7 +20,7 @@ extension WarrenError {
   /// runc and crun quote a program that they cannot run. If a whole command line was given as the program's name, this
   /// removes the arguments, since viewers can read a task's errors but not its command.
   static func withoutArguments(_ message: String) -> String {
-    guard let match = message.firstMatch(of: #/(?:exec: "|executable file `)[^\s"`]*\s/#) else { return message }
+    guard let match = message.firstMatch(of: #/(?:exec: "|executable file `)[^\s"`=]*[\s=]/#) else { return message }
     let cause = ["permission denied", "executable file not found", "no such file or directory"].first {
       message.lowercased().contains($0)
     }

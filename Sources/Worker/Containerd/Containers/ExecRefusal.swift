@@ -27,7 +27,8 @@ struct ExecRefusal: Error, Equatable {
     } else {
       return nil
     }
-    self.words = words.hasSuffix(": unknown") ? String(words.dropLast(": unknown".count)) : words
+    let message = words.hasSuffix(": unknown") ? String(words.dropLast(": unknown".count)) : words
+    self.words = WarrenError.withoutArguments(message)
   }
 
   /// The refusal in the form of a command's output: the message, then the exit code.

@@ -22,7 +22,7 @@ struct DiskSurvey {
     var images: [DiskItem] = []
     let directories = await runtime.directories()
     let paths = query.disksOnly || query.containersOnly ? [] : volumes.pathTrees(excluding: directories.all)
-    let writers = tasks.writersByPath.merging(paths.map { ($0.path, []) }) { writers, _ in writers }
+    let writers = tasks.writersByPath(in: volumes).merging(paths.map { ($0.path, []) }) { writers, _ in writers }
     let found = await WatchedDisk.find(own: directories.all, paths: query.containersOnly ? [:] : writers)
     let disks = found.disks.filter { $0.isOwn || !ownDisksOnly }
     let places = disks.flatMap { disk in disk.places.map { (place: $0, disk: disk.directory) } }

@@ -111,12 +111,16 @@ extension WatchedDisk.Place {
 extension [ClusterTask] {
   /// The host paths that the tasks write to, each with its services. Only the newest task of a slot counts, even if it
   /// has ended: a full disk may be why it has, and a job writes to its paths again.
-  var writersByPath: [String: Set<String>] {
+  func writersByPath(in directories: VolumeDirectories) -> [String: Set<String>] {
     let newest = sorted { $0.meta.createdAt > $1.meta.createdAt }.distinct { "\($0.serviceName).\($0.slot)" }
     var writers: [String: Set<String>] = [:]
     for task in newest {
       let temporary = task.spec.writableBinds.map(\.source.normalisedPath).filter { $0 == "/tmp" }
-      for path in task.spec.writtenPaths + temporary + task.writableBoundPaths {
+      let devices = task.volumes.filter {
+        $0.options.device.hasPrefix("/dev/") && task.spec.container.mount(at: $0.target)?.readOnly != true
+      }
+      let mounted = devices.compactMap { try? directories.data($0.dataID) }
+      for path in task.spec.writtenPaths + temporary + task.writableBoundPaths + mounted {
         writers[path, default: []].insert(task.serviceName)
       }
     }

@@ -48,6 +48,8 @@ import Testing
     let said = WarrenError.withoutArguments(
       start + #"exec: "/bin/app --password s3cret": stat /bin/app --password s3cret: no such file or directory"#)
     #expect(said.contains(#"exec: "/bin/app ...": no such file"#) && !said.contains("s3cret"))
+    let refusal = ExecRefusal(#"OCI runtime exec failed: exec: "KEY=s3cret": executable file not found in $PATH"#)
+    #expect(refusal?.exitCode == 127 && refusal?.words.contains("s3cret") == false)
     let plain = start + #"exec: "app": executable file not found in $PATH"#
     #expect(WarrenError.withoutArguments(plain) == plain)
   }
