@@ -53,6 +53,7 @@ package struct CallSubject: Sendable {
     case let request as Warren_V1_GetSecretByNameRequest: isHarmless = request.kind != .config
     case let request as Warren_V1_ControlServicesRequest: action = "service \(request.action)"
     case let request as Warren_V1_StartUpdateRequest: if request.hasDeploy { action = "rehearse" }
+    case let request as Warren_V1_StartRestoreRequest: if request.restore.hasRollback { action = "stack rollback" }
     case let request as Warren_V1_ChangeRolloutRequest:
       if case .rollBackTo = request.action { action = "service rollback" }
     case let request as Warren_V1_CreateVolumeRequest: part = "volume \(request.name)"

@@ -61,6 +61,7 @@ extension ManagerAPI {
       removed = Set(result.references)
       answer.freedBytes = result.freedBytes
       try await store.update { try ImageRecords.forgetImages(removed, on: node, in: &$0) }
+      for image in removed.intersection(named) { try await noteForDownServices(image, is: nil) }
     }
     if !request.dryRun, request.references.isEmpty, store.view.featureLevel(of: node) >= .independence {
       answer.freedBytes += try await operations.pruneDownloads()

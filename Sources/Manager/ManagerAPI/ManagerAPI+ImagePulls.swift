@@ -1,3 +1,4 @@
+import AccessControl
 import ClusterModel
 import ClusterStore
 package import GRPCCore
@@ -26,11 +27,19 @@ extension ManagerAPI {
           if store.view.images[Identifier(pulled.reference)] != nil {
             try await store.update { try ImageRecords.forgetImages([pulled.reference], on: node.id, in: &$0) }
           }
+          try await noteForDownServices(image, is: pulled.digest)
           try await notePull(of: image, digest: pulled.digest, for: request.forServices, on: node.operations)
         }
         try await response.write(progress.wire(on: node.id))
       }
     }
+  }
+
+  /// See `DownServices.noteMove`.
+  func noteForDownServices(_ image: String, is digest: String?) async throws {
+    if store.view.stacks.allSatisfy(\.downServices.isEmpty) { return }
+    let stacks = AuthorizedCall.current?.deployer?.stacks
+    try await store.update { try DownServices.noteMove(of: image, to: digest, inStacks: stacks, in: &$0) }
   }
 
   /// The named services that use this image.

@@ -63,6 +63,7 @@ extension ManagerAPI {
       try await noteMove(of: view.imageRecords(named: image.reference), on: node.id, node.operations)
       try await store.update { try ControlRules.noteLoad(of: image, in: &$0) }
     }
+    for image in images { try await noteForDownServices(image.reference, is: image.digest) }
     return .with { $0.images = images.map { $0.wire(on: node.id) } }
   }
 
@@ -178,6 +179,7 @@ extension ManagerAPI {
         var wire = image.wire(on: node.id)
         if let record = records[Identifier(image.reference)], record.matches(image) {
           wire.recordedAt = record.meta.createdAt.wire
+          wire.isLocal = record.origin == .local
         }
         return wire
       }

@@ -22,7 +22,8 @@ extension ManagerAPI {
       let disposal: ClusterVolume.Disposal = request.now ? .delete : .trash
       if request.volumes { try RestoreWait.refuse("delete the volumes of a stack", in: transaction.view) }
       return try request.names.distinct(by: \.self).map {
-        try StackOperations.startDeletion(of: $0, volumes: request.volumes ? disposal : nil, in: &transaction)
+        try StackOperations.startDeletion(
+          of: $0, volumes: request.volumes ? disposal : nil, downAt: request.down ? store.now() : nil, in: &transaction)
       }
     }
     return .with { $0.operations = operations }

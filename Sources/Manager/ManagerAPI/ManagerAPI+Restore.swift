@@ -18,6 +18,7 @@ extension ManagerAPI {
     if restore.acceptsRewritten { try view.require(.verification) }
     if restore.isPartial { try view.require(.resilience) }
     if restore.rollback != nil { try view.require(.operability) }
+    if let rollback = restore.rollback, !(rollback.kept + rollback.replaced).isEmpty { try view.require(.independence) }
     restore.rollback?.stopped = []
     restore.node = try restore.node.map { try view.findNode($0.rawValue).id }
     var plan: RestorePlan?

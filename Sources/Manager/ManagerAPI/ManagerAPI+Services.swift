@@ -118,6 +118,11 @@ extension ManagerAPI {
   {
     let id = try await once("DeleteService", request.requestID) { transaction in
       var service = try transaction.view.findService(request.id)
+      if request.down {
+        try DownServices.remember([service], now: store.now(), in: &transaction)
+      } else {
+        try DownServices.forget(ofStack: service.spec.stack, in: &transaction) { $0.name == service.spec.name }
+      }
       service.deleting = true
       try transaction.put(service)
       try IngressRules.requireIngressProxy(in: transaction)

@@ -62,12 +62,17 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_GetStackResponse {
     let view = try await currentView()
     let stack = try view.findStack(request.name)
+    let lost = await CheckpointCopies(ofStack: stack.name, operationContext).deploysWithLostCopies()
     return .with {
       $0.stack = stack.wire
       $0.stack.sealedFiles = .init()
+      for record in view.volumes where record.origin?.project == stack.name {
+        if let path = record.origin?.path, !path.isEmpty { $0.stack.dataPlaces[path] = record.placeText }
+      }
       $0.deploys = view.deploys(of: stack).reversed().map { deploy in
         var answer = Self.answer(deploy)
         answer.failed = DeployHistory.hasFailed(deploy, of: stack, in: view)
+        if lost.contains(deploy.number) { answer.clearCheckpoint() }
         answer.changedKeys = Self.changedKeys(of: deploy, in: view)
         return answer
       }

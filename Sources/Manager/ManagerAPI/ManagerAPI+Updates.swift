@@ -41,6 +41,7 @@ extension ManagerAPI {
     try await currentView().require(.resilience)
     let id = OperationID.random()
     var update = StackUpdate(request.hasDeploy ? .file : .tags)
+    update.uncopied = request.noCopy
     if request.hasDeploy {
       activity.keep(try await planFile(request.deploy), for: id)
     } else {

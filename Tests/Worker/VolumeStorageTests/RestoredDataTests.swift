@@ -17,7 +17,7 @@ import Testing
     snapshot.top = top
     var volume = VolumeCopy(dataID: Self.id, name: "db")
     volume.path = path.map { "\(scratch.base)/\($0)" } ?? ""
-    return SnapshotFetch(snapshot, from: BackupAccess(repository: "/backup", password: "x"), into: volume)
+    return SnapshotFetch(.backup(snapshot, BackupAccess(repository: "/backup", password: "x")), into: volume)
   }
 
   private func stage(

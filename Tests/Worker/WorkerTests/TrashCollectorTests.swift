@@ -13,9 +13,9 @@ import VolumeStorage
 
   deinit { try? FileManager.default.removeItem(atPath: root) }
 
-  private func delete(_ id: String, at seconds: Int64) async throws {
+  private func delete(_ id: String, named name: String = "data", at seconds: Int64) async throws {
     try FileManager.default.createDirectory(atPath: "\(root)/\(id)/data", withIntermediateDirectories: true)
-    try await trash.add(VolumeCopy(ClusterVolume(id: VolumeID(id), name: id), deletedAt: Timestamp(seconds: seconds)))
+    try await trash.add(VolumeCopy(ClusterVolume(id: VolumeID(id), name: name), deletedAt: Timestamp(seconds: seconds)))
   }
 
   /// Simulates a daemon that runs for this long.
@@ -36,6 +36,13 @@ import VolumeStorage
     #expect(trash.ids == ["future", "later", "past"])
     await run(for: .seconds(3600))
     #expect(trash.ids == ["later"])
+  }
+
+  @Test func diskPressureRemovesTheCopiesOfUpdatesBeforeOlderEntries() async throws {
+    try await delete("old", at: 1)
+    try await delete("copy", named: "\(VolumeCopy.updateProject)_data", at: 2)
+    await run(for: .seconds(120)) { self.trash.ids.count > 1 }
+    #expect(trash.ids == ["old"])
   }
 
   @Test func diskPressureEmptiesTheTrashOldestFirstAndOnlyAsFarAsNeeded() async throws {

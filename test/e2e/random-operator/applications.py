@@ -22,6 +22,8 @@ PORTS = {"proxy": 8000, "web": 8001, "db": 8002, "blog": 8003}
 # Which service calls which, by its name.
 CALLS = [("proxy", "web"), ("proxy", "blog"), ("web", "db")]
 MOUNTS = {"volume": "{name}-rows", "relative": "./{name}-rows", "absolute": "/srv/rows/{name}"}
+# It is too large to be copied, and the owner keeps adding to it from outside.
+LIBRARY = "/srv/films"
 BROKEN = "broken"
 QUALITIES = ["good", "migrates", "crashes", "wrecks"]
 
@@ -45,7 +47,8 @@ trap exit TERM
 httpd -f -p 80 -h /www &
 wait
 """
-# The query is a request: state, add=ROW, call=SERVICE or leak.
+# The query is a request: state, add=ROW, call=SERVICE, pinned=RELOAD.SERVICE or leak. As nginx does, `pinned` resolves
+# a name only once for each process and reload.
 HANDLER = """#!/bin/sh
 printf 'Content-Type: text/plain\\r\\n\\r\\n'
 case $QUERY_STRING in
@@ -63,6 +66,10 @@ case $QUERY_STRING in
       [ -d $store ] && echo ${QUERY_STRING#*=} >>$store/rows && echo ${store##*/}
     done ;;
   call=*) wget -qO- "http://${QUERY_STRING#*=}/cgi-bin/app?state" || exit ;;
+  pinned=*)
+    known=/dev/shm/$PROCESS.${QUERY_STRING#*=}
+    [ -s $known ] || wget -O /dev/null "http://${QUERY_STRING#*.}/" 2>&1 | busybox sed -n 's/.*(\\(.*\\)).*/\\1/p' >$known
+    wget -qO- "http://$(cat $known)/cgi-bin/app?state" || exit ;;
   leak)
     while :; do
       size=$(busybox df -k /tmp | busybox awk 'END { print $(NF - 2) }')
@@ -100,6 +107,8 @@ class Service(Expectation):
     candidates: set[int] = field(default_factory=set)
     # Whether the next `up` may find no image on its node, and pull the tag.
     may_lack_image: bool = False
+    # Whether it went down in a way that keeps its address and image.
+    is_remembered: bool = False
 
     @property
     def full_name(self) -> str:
@@ -148,6 +157,9 @@ class Service(Expectation):
         if self.name == "web":
             entry["depends_on"] = ["db"]
             mounts.append("./config:/config:ro")
+        if self.file.has_library:
+            mounts.append(f"{LIBRARY}:/films")
+            entry["x-warren"] = {"no_copy": ["/films"]}
         if self.has_health_check:
             entry["healthcheck"] = {"test": "wget -qO- 127.0.0.1", "interval": "5s", "retries": 3}
         return entry

@@ -18,6 +18,7 @@ class Settings:
     config: str = "c0"
     # The kinds of its mounts with data, without the image's VOLUME.
     mounts: frozenset[str] = frozenset()
+    has_library: bool = False
 
 
 @dataclass(frozen=True)

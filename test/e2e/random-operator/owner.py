@@ -51,6 +51,8 @@ class Owner:
     def judge(self) -> None:
         self.site.judge()
         is_full = bool(self.site.full_hosts())
+        if self.site.films and not is_full:
+            self.site.add_film()
         for service in self.site.services.values():
             service.other_configs = {service.file.config}
             if service.state is State.RUNNING:
@@ -103,9 +105,12 @@ class Owner:
             case ["rollback", project, "--with-data"]:
                 projects[project].rollback_with_data()
             case ["stop" | "start" | "restart" as verb, project, *names]:
-                projects[project].control(verb, [site.services[name] for name in names or PROJECTS[project]])
+                named = [site.services[name] for name in names or PROJECTS[project]]
+                projects[project].control(verb, [each for each in named if each.state is not State.DOWN])
             case ["down", project, *options]:
                 projects[project].down(*options)
+            case ["move", project]:
+                projects[project].move(len(self.script))
             case ["backup", project]:
                 self.add_destination()
                 projects[project].back_up()
@@ -180,7 +185,8 @@ class Owner:
         stopped = sorted({service.project for service in services if service.state is State.STOPPED})
         stopping = [
             (3, [f"stop {each.name}" for each in running] + [f"stop shop {n}" for n in self.running_parts_of_shop()]),
-            (3, [f"down {each.name}" for each in deployed]),
+            (5, [f"down {each.name}" for each in deployed]),
+            (3, [f"down {s.project} {s.name}" for s in serving if s.name != "db"]),
             (1, [f"down {each.name} -v" for each in deployed]),
         ]
         faults = [
@@ -197,6 +203,10 @@ class Owner:
         quality = rng.choices(QUALITIES, [4, 3, 1, 2])[0]
         ways = ["update", "update", "update --no-rehearsal"] if has_data_rollback else ["update"]
         drained = self.servers.drained
+        # A path and a library are on h1 for certain only if there is no other server.
+        local = running if len(hosts) == 1 else []
+        settled = [p for p in local if all(s.file == s.release.settings and s.pulled is None for s in p.services)]
+        movable = [p for p in settled if not self.servers.switch and any("relative" in s.stores for s in p.services)]
         return [
             *stopping,
             *faults,
@@ -209,6 +219,8 @@ class Owner:
             (2, [f"edit {each.name} {BROKEN} up" for each in serving]),
             (3, [f"edit web config {verb}" for verb in ("up", "restart") if self.projects["shop"] in running]),
             (3, [f"edit {s.name} {kind} up" for s in services[1:] for kind in MOUNTS if kind not in s.file.mounts]),
+            (6, [f"edit {s.name} library up" for p in local for s in p.services if s.stores and not self.site.films]),
+            (6, [f"move {each.name}" for each in movable]),
             (3, [f"publish {each.name} {quality}" for each in services]),
             (12, [f"publish {each.name} {quality} {way}" for each in serving[-3:] for way in ways]),
             (5, [f"publish {s.name} {quality} pull up" for p in pullable for s in p.services if quality != "wrecks"]),

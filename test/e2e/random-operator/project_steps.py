@@ -49,7 +49,7 @@ class Project:
         return list(self.site.hosts.query("stack", "history", self.name))
 
     def write_files(self) -> None:
-        write_files(self.site.hosts.path("h1", f"/srv/{self.name}"), self.services)
+        write_files(self.site.hosts.path("h1", self.site.directory(self.name)), self.services)
 
     def compose(self, *arguments: str) -> Result:
         return self.site.must("compose", *arguments, project=self.name)
@@ -73,11 +73,14 @@ class Project:
 
     def expect_rollback(self, target: int, result: Result) -> None:
         self.expect(self.deploys[target])
-        sent = self.sent_by_deploy[target]
+        # After a `down`, the earlier configuration files are gone.
+        sent = self.sent if "keeps today's value" in result.output else self.sent_by_deploy[target]
         for service in self.services:
             self.doubt_pull(service)
             if f"{service.full_name} gets that deploy's copy" in result.output:
                 service.other_configs = {sent[service.name]}
+            elif "keeps today's value" in result.output:
+                service.other_configs.add(sent[service.name])
             elif sent[service.name] != self.sent[service.name]:
                 service.other_configs = set()
         self.sent = sent
@@ -111,6 +114,9 @@ class Project:
             service.file = replace(service.file, variable=f"v{number}")
         elif change == "config":
             service.file = replace(service.file, config=f"c{number}")
+        elif change == "library":
+            self.site.add_film()
+            service.file = replace(service.file, has_library=True)
         elif change == BROKEN:
             service.file = replace(service.file, variable=BROKEN)
         else:
@@ -345,15 +351,40 @@ class Project:
         if verb == "restart":
             self.note_deploy()
 
-    def down(self, *options: str) -> None:
-        self.disturb()
-        self.compose("down", *options)
-        self.forget_history()
-        for service in self.services:
+    def down(self, *arguments: str) -> None:
+        """The arguments are -v, or names of services."""
+        services = [service for service in self.services if service.name in arguments] or self.services
+        for service in services:
+            service.keeps_process = None
+        self.compose("down", *arguments)
+        for service in services:
             service.state = State.DOWN
+            service.is_remembered = "-v" not in arguments
+        if "-v" not in arguments:
+            return
+        self.forget_history()
+        self.site.reload_proxy()
+        for service in services:
             service.may_lack_image = len(self.site.names) > 1 or bool(self.site.full_hosts())
-            if "-v" in options:
-                service.data = {store: rows for store, rows in service.data.items() if store not in VOLUMES}
+            service.data = {store: rows for store, rows in service.data.items() if store not in VOLUMES}
+
+    def move(self, number: int) -> None:
+        """Copies the project to another directory, starts it there, and deletes the old one."""
+        self.down()
+        old, new = self.site.directory(self.name), f"/srv/copy{number}/{self.name}"
+        self.site.shell(f"on h1 mkdir /srv/copy{number}; on h1 cp -a {old} {new}")
+        self.site.directories[self.name] = new
+        refusal = self.site.run("compose", "up", "-d", project=self.name)
+        choices = []
+        while refusal.status and (choice := re.search(r"add (--use-local) (\S+);", refusal.error)):
+            if choice[2] in choices:
+                break
+            choices += choice.groups()
+            refusal = self.site.run("compose", "up", "-d", *choices, project=self.name)
+        if refusal.status or not choices:
+            raise Violation(f"rule 2: 'up' in a copy of {self.name} does not let the owner choose its data")
+        self.site.shell(f"on h1 rm -r {old}")
+        self.up()
 
     # Backups
 

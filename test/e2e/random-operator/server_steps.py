@@ -78,6 +78,7 @@ class ServerSteps:
             self.docker("network", "create", "edge")
             return self.docker_up()
         self.site.must("docker", "network", "create", "edge")
+        self.site.reload_proxy()
         for project in self.projects:
             project.up()
 
@@ -118,6 +119,7 @@ class ServerSteps:
         with self.site.snapshot(self.services) as data:
             self.site.must("takeover", "--all")
         self.is_on_docker = False
+        self.site.reload_proxy()
         self.site.entrances = self.site.names
         self.switch = Switch({service.name: service.release for service in self.services}, data)
         for project in self.projects:
@@ -148,6 +150,7 @@ class ServerSteps:
             self.site.follow(result.error)
             self.site.must("takeover", "--undo", "shop")
         self.is_on_docker = True
+        self.site.reloads = None
         self.site.entrances = ["h1"]
         self.switch = None
         for project in self.projects:
@@ -269,7 +272,7 @@ class ServerSteps:
 
     def forget_unused_images(self) -> None:
         for service in self.services:
-            service.may_lack_image |= service.state is State.DOWN
+            service.may_lack_image |= service.state is State.DOWN and not service.is_remembered
 
     def drain(self, host: str, *options: str) -> None:
         self.disturb()

@@ -15,7 +15,7 @@ from itertools import product
 from typing import Any
 
 from advice import advised_commands
-from applications import CALLS, Service, ask, request
+from applications import CALLS, LIBRARY, Service, ask, request
 from expectations import Rows, State
 from hosts import Hosts
 from judge import Violation
@@ -59,6 +59,26 @@ class Servers:
         self.lock = threading.Lock()
         # The commands that Warren has advised in this step.
         self.advised = 0
+        # Changes when the owner reloads the proxy. None while Docker has a part in the addresses.
+        self.reloads: int | None = None
+        # The projects that are no longer in /srv/NAME.
+        self.directories: dict[str, str] = {}
+        self.films = 0
+
+    def directory(self, project: str) -> str:
+        return self.directories.get(project, f"/srv/{project}")
+
+    def reload_proxy(self) -> None:
+        self.reloads = int(time.monotonic() * 1000)
+
+    def add_film(self) -> None:
+        """Requires that the library has all earlier films. The first one makes it too large for a copy."""
+        library = self.hosts.path("h1", LIBRARY)
+        library.mkdir(exist_ok=True)
+        if len(list(library.iterdir())) != self.films:
+            raise Violation(f"rule 2: the library no longer has its {self.films} films")
+        (library / str(self.films)).write_bytes(b"" if self.films else b"film" * (45 << 20))
+        self.films += 1
 
     def shell(self, script: str) -> str:
         print(f"$ {script}")
@@ -66,8 +86,8 @@ class Servers:
 
     def run(self, *arguments: str, project: str = "", program: str = "") -> Result:
         """Runs Warren or another program on h1. A command that does not end is interrupted, and fails the run."""
-        print(f"/srv/{project}$ {program or 'warren'} {shlex.join(arguments)}")
-        environment = ["env", "-C", f"/srv/{project}", f"HOME={self.hosts.machine('h1')}"]
+        print(f"{self.directory(project)}$ {program or 'warren'} {shlex.join(arguments)}")
+        environment = ["env", "-C", self.directory(project), f"HOME={self.hosts.machine('h1')}"]
         command = self.hosts.command("h1", *environment, program or os.environ["WARREN"], *arguments)
         streams: dict[str, Any] = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         with self.traffic(), subprocess.Popen(command, text=True, process_group=0, **streams) as process:
@@ -168,7 +188,9 @@ class Servers:
         for caller, called in CALLS:
             direct = answers[self.entrances[0], called]
             if direct and answers[self.entrances[0], caller]:
-                relayed = ask(self.entrances[0], caller, f"call={called}")
+                is_pinned = caller == "proxy" and self.reloads is not None
+                query = f"pinned={self.reloads}.{called}" if is_pinned else f"call={called}"
+                relayed = ask(self.entrances[0], caller, query)
                 if not relayed or relayed.process != direct.process:
                     faults.append(f"rule 1: {caller} does not reach {called}")
         for (_, name), answer in answers.items():

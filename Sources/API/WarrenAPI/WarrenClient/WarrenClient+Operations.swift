@@ -6,12 +6,13 @@ package import WarrenProto
 /// These calls start or inspect multi-step operations. They throw `managersTooOld` if a manager lacks that feature.
 extension WarrenClient {
   package func deleteStacks(
-    _ names: [String], withVolumes: Bool, now: Bool = false, _ options: CallOptions
+    _ names: [String], withVolumes: Bool, now: Bool = false, isDown: Bool = false, _ options: CallOptions
   ) async throws -> [Warren_V1_Operation] {
     let request = Warren_V1_DeleteStacksRequest.with {
       $0.names = names
       $0.volumes = withVolumes
       $0.now = now
+      $0.down = isDown
       $0.requestID = newRequestID()
     }
     return try await call(needing: .operations) { try await $0.deleteStacks(request, options: options) }.operations

@@ -8,10 +8,11 @@ extension WarrenClient {
     try await call { try await $0.getService(.with { $0.id = name }, options: options) }.service
   }
 
-  package func delete(_ service: Warren_V1_Service, _ options: CallOptions) async throws
+  package func delete(_ service: Warren_V1_Service, isDown: Bool = false, _ options: CallOptions) async throws
     -> Warren_V1_DeleteServiceResponse
   {
     let request = Warren_V1_DeleteServiceRequest.with {
+      $0.down = isDown
       $0.id = service.id
       $0.requestID = newRequestID()
     }

@@ -16,6 +16,8 @@ extension ClusterStack {
     sealedFiles = Array(wire.sealedFiles)
     filesDeploy = wire.filesDeploy
     imageChecks = wire.imageChecks.map(ImageCheck.init(wire:))
+    downServices = wire.downServices.map(DownService.init(wire:))
+    downDeploy = wire.downDeploy
     unknown = UnknownFields(of: wire)
   }
 
@@ -33,7 +35,27 @@ extension ClusterStack {
       $0.sealedFiles = Data(sealedFiles)
       $0.filesDeploy = filesDeploy
       $0.imageChecks = imageChecks.map(\.wire)
+      $0.downServices = downServices.map(\.wire)
+      $0.downDeploy = downDeploy
       $0.restore(unknown)
+    }
+  }
+}
+
+extension DownService {
+  package init(wire: Warren_V1_DownService) {
+    self.init(
+      name: wire.name, since: Timestamp(wire: wire.since), virtualIP: IPv4Address(wire.virtualIp), image: wire.image,
+      digest: wire.digest.isEmpty ? nil : wire.digest)
+  }
+
+  package var wire: Warren_V1_DownService {
+    .with {
+      $0.name = name
+      $0.since = since.wire
+      $0.virtualIp = virtualIP?.description ?? ""
+      $0.image = image
+      $0.digest = digest ?? ""
     }
   }
 }

@@ -20,6 +20,7 @@ extension ClusterTask {
     imageDigest = wire.imageDigest
     rollbackImage = wire.rollbackImage
     startsAfter = wire.startsAfter
+    startsAfterHealthy = wire.startsAfterHealthy
     address = IPv4Address(wire.address)
     (volumes, volumeNote) = (wire.volumes.map(VolumeBinding.init(wire:)), wire.volumeNote)
     (expandedHostname, lingers) = (wire.hostname, wire.lingers)
@@ -53,6 +54,7 @@ extension ClusterTask {
       $0.imageDigest = imageDigest
       $0.rollbackImage = rollbackImage
       $0.startsAfter = startsAfter
+      $0.startsAfterHealthy = startsAfterHealthy
       $0.address = address?.description ?? ""
       $0.volumes = volumes.map(\.wire)
       $0.volumeNote = volumeNote

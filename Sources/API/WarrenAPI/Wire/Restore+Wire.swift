@@ -37,6 +37,8 @@ extension RestoreRequest.Rollback {
     self.init(from: wire.from, to: wire.to)
     caller = wire.caller
     stopped = wire.stopped
+    kept = wire.keep
+    replaced = wire.replace
   }
 
   package var wire: Warren_V1_StackRollback {
@@ -45,6 +47,8 @@ extension RestoreRequest.Rollback {
       $0.to = to
       $0.caller = caller
       $0.stopped = stopped
+      $0.keep = kept
+      $0.replace = replaced
     }
   }
 }
@@ -54,26 +58,28 @@ extension SnapshotFetch {
     var snapshot = BackupSnapshot(name: wire.volume.name, kind: .copy, cluster: "", time: .epoch)
     snapshot.id = wire.snapshotID
     snapshot.top = wire.top
-    self.init(snapshot, from: BackupAccess(wire: wire.access), into: VolumeCopy(wire: wire.volume))
+    let source: Source = wire.isInTrash ? .trash(wire.snapshotID) : .backup(snapshot, BackupAccess(wire: wire.access))
+    self.init(source, into: VolumeCopy(wire: wire.volume))
     fileName = wire.fileName
     requiresEmptyPath = wire.requiresEmptyPath
     isScratch = wire.isScratch
     isPartial = wire.isPartial
-    isInTrash = wire.isInTrash
   }
 
   /// The message that asks a node to download a backup snapshot. It includes only the snapshot's `id` and `top` fields.
   package var wire: Warren_V1_SnapshotFetch {
     .with {
-      $0.access = access.wire
-      $0.snapshotID = snapshot.id
-      $0.top = snapshot.top
+      switch source {
+      case .backup(_, let access): $0.access = access.wire
+      case .trash: $0.isInTrash = true
+      }
+      $0.snapshotID = source.id
+      $0.top = source.top
       $0.volume = volume.wire
       $0.fileName = fileName
       $0.requiresEmptyPath = requiresEmptyPath
       $0.isScratch = isScratch
       $0.isPartial = isPartial
-      $0.isInTrash = isInTrash
     }
   }
 }

@@ -21,6 +21,7 @@ extension ServiceSpec {
     startsAfter = wire.startsAfter
     startsAfterCompletion = wire.startsAfterCompletion
     startsAfterStart = wire.startsAfterStart
+    uncopiedTargets = wire.noCopy
     https = try wire.https.map(HTTPSName.init(wire:))
     http = try wire.http.map(HTTPSName.init(wire:))
     usesGRPC = wire.grpc
@@ -45,6 +46,7 @@ extension ServiceSpec {
       $0.startsAfter = startsAfter
       $0.startsAfterCompletion = startsAfterCompletion
       $0.startsAfterStart = startsAfterStart
+      $0.noCopy = uncopiedTargets
       $0.https = https.map(\.wire)
       $0.http = http.map(\.wire)
       $0.grpc = usesGRPC

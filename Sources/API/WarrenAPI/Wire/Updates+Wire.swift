@@ -90,6 +90,7 @@ extension StackUpdate {
     previousDeploy = wire.previousDeploy
     fault = wire.fault
     serving = wire.serving
+    uncopied = wire.noCopy
     lastLines = wire.lastLines
     if wire.hasBackupTime { backupTime = Timestamp(wire: wire.backupTime) }
     if wire.hasStartTime { startTime = Duration(wire: wire.startTime) }
@@ -106,6 +107,7 @@ extension StackUpdate {
       $0.previousDeploy = previousDeploy
       $0.fault = fault
       $0.serving = serving
+      $0.noCopy = uncopied
       $0.lastLines = lastLines
       if let backupTime { $0.backupTime = backupTime.wire }
       if let startTime { $0.startTime = startTime.wire }

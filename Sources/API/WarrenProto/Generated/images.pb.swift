@@ -155,6 +155,9 @@ package nonisolated struct Warren_V1_Image: Sendable {
   /// Clears the value of `recordedAt`. Subsequent reads from it will return its default value.
   package mutating func clearRecordedAt() {self._recordedAt = nil}
 
+  /// In ListImages: whether it was built or loaded, and is not a copy of what its registry has.
+  package var isLocal: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -551,7 +554,7 @@ nonisolated extension Warren_V1_ImageFetch: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Image"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}digest\0\u{3}size_bytes\0\u{3}created_at\0\u{3}node_id\0\u{3}in_use\0\u{3}recorded_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}digest\0\u{3}size_bytes\0\u{3}created_at\0\u{3}node_id\0\u{3}in_use\0\u{3}recorded_at\0\u{3}is_local\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -566,6 +569,7 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 5: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.inUse) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._recordedAt) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.isLocal) }()
       default: break
       }
     }
@@ -597,6 +601,9 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try { if let v = self._recordedAt {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     } }()
+    if self.isLocal != false {
+      try visitor.visitSingularBoolField(value: self.isLocal, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -608,6 +615,7 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.inUse != rhs.inUse {return false}
     if lhs._recordedAt != rhs._recordedAt {return false}
+    if lhs.isLocal != rhs.isLocal {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

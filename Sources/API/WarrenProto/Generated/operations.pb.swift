@@ -556,62 +556,88 @@ package nonisolated struct Warren_V1_Drill: Sendable {
   fileprivate var _startTime: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
-package nonisolated struct Warren_V1_Restore: Sendable {
+package nonisolated struct Warren_V1_Restore: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var scope: Warren_V1_RestoreScope = .unspecified
+  package var scope: Warren_V1_RestoreScope {
+    get {_storage._scope}
+    set {_uniqueStorage()._scope = newValue}
+  }
 
   /// of the volume or the stack
-  package var name: String = String()
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
   /// empty = all
-  package var destination: String = String()
+  package var destination: String {
+    get {_storage._destination}
+    set {_uniqueStorage()._destination = newValue}
+  }
 
   /// later snapshots are ignored
   package var at: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_at ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_at = newValue}
+    get {_storage._at ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._at = newValue}
   }
   /// Returns true if `at` has been explicitly set.
-  package var hasAt: Bool {self._at != nil}
+  package var hasAt: Bool {_storage._at != nil}
   /// Clears the value of `at`. Subsequent reads from it will return its default value.
-  package mutating func clearAt() {self._at = nil}
+  package mutating func clearAt() {_uniqueStorage()._at = nil}
 
   /// makes a new volume, and replaces nothing
-  package var newName: String = String()
+  package var newName: String {
+    get {_storage._newName}
+    set {_uniqueStorage()._newName = newValue}
+  }
 
-  package var nodeID: String = String()
+  package var nodeID: String {
+    get {_storage._nodeID}
+    set {_uniqueStorage()._nodeID = newValue}
+  }
 
   /// leaves out the other data that the volume's services write to
-  package var alone: Bool = false
+  package var alone: Bool {
+    get {_storage._alone}
+    set {_uniqueStorage()._alone = newValue}
+  }
 
   /// from a dry run; the restore fails if it would do anything else
-  package var choices: Dictionary<String,String> = [:]
+  package var choices: Dictionary<String,String> {
+    get {_storage._choices}
+    set {_uniqueStorage()._choices = newValue}
+  }
 
   /// needs feature level 11
-  package var acceptRewritten: Bool = false
+  package var acceptRewritten: Bool {
+    get {_storage._acceptRewritten}
+    set {_uniqueStorage()._acceptRewritten = newValue}
+  }
 
   /// takes what can be read of a damaged snapshot; needs feature level 12
-  package var partial: Bool = false
+  package var partial: Bool {
+    get {_storage._partial}
+    set {_uniqueStorage()._partial = newValue}
+  }
 
   /// needs feature level 13
   package var rollback: Warren_V1_StackRollback {
-    get {_rollback ?? Warren_V1_StackRollback()}
-    set {_rollback = newValue}
+    get {_storage._rollback ?? Warren_V1_StackRollback()}
+    set {_uniqueStorage()._rollback = newValue}
   }
   /// Returns true if `rollback` has been explicitly set.
-  package var hasRollback: Bool {self._rollback != nil}
+  package var hasRollback: Bool {_storage._rollback != nil}
   /// Clears the value of `rollback`. Subsequent reads from it will return its default value.
-  package mutating func clearRollback() {self._rollback = nil}
+  package mutating func clearRollback() {_uniqueStorage()._rollback = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _at: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
-  fileprivate var _rollback: Warren_V1_StackRollback? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Takes a stack's data from the checkpoint of a deploy, and returns to that deploy in the same transaction.
@@ -630,6 +656,12 @@ package nonisolated struct Warren_V1_StackRollback: Sendable {
 
   /// the services that it has to start again
   package var stopped: [String] = []
+
+  /// Set by the client. These name volumes and paths, and need feature level 14.
+  package var keep: [String] = []
+
+  /// returns, although it would stay by default
+  package var replace: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -791,35 +823,29 @@ package nonisolated struct Warren_V1_StartFailoverResponse: Sendable {
   fileprivate var _age: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
-package nonisolated struct Warren_V1_StartRestoreRequest: @unchecked Sendable {
+package nonisolated struct Warren_V1_StartRestoreRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var restore: Warren_V1_Restore {
-    get {_storage._restore ?? Warren_V1_Restore()}
-    set {_uniqueStorage()._restore = newValue}
+    get {_restore ?? Warren_V1_Restore()}
+    set {_restore = newValue}
   }
   /// Returns true if `restore` has been explicitly set.
-  package var hasRestore: Bool {_storage._restore != nil}
+  package var hasRestore: Bool {self._restore != nil}
   /// Clears the value of `restore`. Subsequent reads from it will return its default value.
-  package mutating func clearRestore() {_uniqueStorage()._restore = nil}
+  package mutating func clearRestore() {self._restore = nil}
 
-  package var dryRun: Bool {
-    get {_storage._dryRun}
-    set {_uniqueStorage()._dryRun = newValue}
-  }
+  package var dryRun: Bool = false
 
-  package var requestID: String {
-    get {_storage._requestID}
-    set {_uniqueStorage()._requestID = newValue}
-  }
+  package var requestID: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _restore: Warren_V1_Restore? = nil
 }
 
 package nonisolated struct Warren_V1_StartRestoreResponse: Sendable {
@@ -1480,81 +1506,137 @@ nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._M
   package static let protoMessageName: String = _protobuf_package + ".Restore"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}scope\0\u{1}name\0\u{1}destination\0\u{1}at\0\u{3}new_name\0\u{3}node_id\0\u{1}alone\0\u{1}choices\0\u{3}accept_rewritten\0\u{1}partial\0\u{1}rollback\0")
 
+  fileprivate class _StorageClass {
+    var _scope: Warren_V1_RestoreScope = .unspecified
+    var _name: String = String()
+    var _destination: String = String()
+    var _at: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _newName: String = String()
+    var _nodeID: String = String()
+    var _alone: Bool = false
+    var _choices: Dictionary<String,String> = [:]
+    var _acceptRewritten: Bool = false
+    var _partial: Bool = false
+    var _rollback: Warren_V1_StackRollback? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _scope = source._scope
+      _name = source._name
+      _destination = source._destination
+      _at = source._at
+      _newName = source._newName
+      _nodeID = source._nodeID
+      _alone = source._alone
+      _choices = source._choices
+      _acceptRewritten = source._acceptRewritten
+      _partial = source._partial
+      _rollback = source._rollback
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularEnumField(value: &self.scope) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.destination) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._at) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.newName) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.alone) }()
-      case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.choices) }()
-      case 9: try { try decoder.decodeSingularBoolField(value: &self.acceptRewritten) }()
-      case 10: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
-      case 11: try { try decoder.decodeSingularMessageField(value: &self._rollback) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularEnumField(value: &_storage._scope) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._destination) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._at) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._newName) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._nodeID) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._alone) }()
+        case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._choices) }()
+        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._acceptRewritten) }()
+        case 10: try { try decoder.decodeSingularBoolField(value: &_storage._partial) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._rollback) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.scope != .unspecified {
-      try visitor.visitSingularEnumField(value: self.scope, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._scope != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._scope, fieldNumber: 1)
+      }
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 2)
+      }
+      if !_storage._destination.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._destination, fieldNumber: 3)
+      }
+      try { if let v = _storage._at {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if !_storage._newName.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._newName, fieldNumber: 5)
+      }
+      if !_storage._nodeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._nodeID, fieldNumber: 6)
+      }
+      if _storage._alone != false {
+        try visitor.visitSingularBoolField(value: _storage._alone, fieldNumber: 7)
+      }
+      if !_storage._choices.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._choices, fieldNumber: 8)
+      }
+      if _storage._acceptRewritten != false {
+        try visitor.visitSingularBoolField(value: _storage._acceptRewritten, fieldNumber: 9)
+      }
+      if _storage._partial != false {
+        try visitor.visitSingularBoolField(value: _storage._partial, fieldNumber: 10)
+      }
+      try { if let v = _storage._rollback {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
     }
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
-    }
-    if !self.destination.isEmpty {
-      try visitor.visitSingularStringField(value: self.destination, fieldNumber: 3)
-    }
-    try { if let v = self._at {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    if !self.newName.isEmpty {
-      try visitor.visitSingularStringField(value: self.newName, fieldNumber: 5)
-    }
-    if !self.nodeID.isEmpty {
-      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 6)
-    }
-    if self.alone != false {
-      try visitor.visitSingularBoolField(value: self.alone, fieldNumber: 7)
-    }
-    if !self.choices.isEmpty {
-      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.choices, fieldNumber: 8)
-    }
-    if self.acceptRewritten != false {
-      try visitor.visitSingularBoolField(value: self.acceptRewritten, fieldNumber: 9)
-    }
-    if self.partial != false {
-      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 10)
-    }
-    try { if let v = self._rollback {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_Restore, rhs: Warren_V1_Restore) -> Bool {
-    if lhs.scope != rhs.scope {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs.destination != rhs.destination {return false}
-    if lhs._at != rhs._at {return false}
-    if lhs.newName != rhs.newName {return false}
-    if lhs.nodeID != rhs.nodeID {return false}
-    if lhs.alone != rhs.alone {return false}
-    if lhs.choices != rhs.choices {return false}
-    if lhs.acceptRewritten != rhs.acceptRewritten {return false}
-    if lhs.partial != rhs.partial {return false}
-    if lhs._rollback != rhs._rollback {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._scope != rhs_storage._scope {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._destination != rhs_storage._destination {return false}
+        if _storage._at != rhs_storage._at {return false}
+        if _storage._newName != rhs_storage._newName {return false}
+        if _storage._nodeID != rhs_storage._nodeID {return false}
+        if _storage._alone != rhs_storage._alone {return false}
+        if _storage._choices != rhs_storage._choices {return false}
+        if _storage._acceptRewritten != rhs_storage._acceptRewritten {return false}
+        if _storage._partial != rhs_storage._partial {return false}
+        if _storage._rollback != rhs_storage._rollback {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1562,7 +1644,7 @@ nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_StackRollback: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackRollback"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}to\0\u{1}from\0\u{1}caller\0\u{1}stopped\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}to\0\u{1}from\0\u{1}caller\0\u{1}stopped\0\u{1}keep\0\u{1}replace\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1574,6 +1656,8 @@ nonisolated extension Warren_V1_StackRollback: SwiftProtobuf.Message, SwiftProto
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.from) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.caller) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.stopped) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.keep) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.replace) }()
       default: break
       }
     }
@@ -1592,6 +1676,12 @@ nonisolated extension Warren_V1_StackRollback: SwiftProtobuf.Message, SwiftProto
     if !self.stopped.isEmpty {
       try visitor.visitRepeatedStringField(value: self.stopped, fieldNumber: 4)
     }
+    if !self.keep.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.keep, fieldNumber: 5)
+    }
+    if !self.replace.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.replace, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1600,6 +1690,8 @@ nonisolated extension Warren_V1_StackRollback: SwiftProtobuf.Message, SwiftProto
     if lhs.from != rhs.from {return false}
     if lhs.caller != rhs.caller {return false}
     if lhs.stopped != rhs.stopped {return false}
+    if lhs.keep != rhs.keep {return false}
+    if lhs.replace != rhs.replace {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1855,81 +1947,41 @@ nonisolated extension Warren_V1_StartRestoreRequest: SwiftProtobuf.Message, Swif
   package static let protoMessageName: String = _protobuf_package + ".StartRestoreRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}restore\0\u{3}dry_run\0\u{3}request_id\0")
 
-  fileprivate class _StorageClass {
-    var _restore: Warren_V1_Restore? = nil
-    var _dryRun: Bool = false
-    var _requestID: String = String()
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _restore = source._restore
-      _dryRun = source._dryRun
-      _requestID = source._requestID
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._restore) }()
-        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._dryRun) }()
-        case 3: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._restore) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._restore {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      if _storage._dryRun != false {
-        try visitor.visitSingularBoolField(value: _storage._dryRun, fieldNumber: 2)
-      }
-      if !_storage._requestID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 3)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._restore {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 2)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StartRestoreRequest, rhs: Warren_V1_StartRestoreRequest) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._restore != rhs_storage._restore {return false}
-        if _storage._dryRun != rhs_storage._dryRun {return false}
-        if _storage._requestID != rhs_storage._requestID {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._restore != rhs._restore {return false}
+    if lhs.dryRun != rhs.dryRun {return false}
+    if lhs.requestID != rhs.requestID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -900,6 +900,9 @@ package nonisolated struct Warren_V1_DeleteServiceRequest: Sendable {
 
   package var requestID: String = String()
 
+  /// its stack keeps its address and its image
+  package var down: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2173,7 +2176,7 @@ nonisolated extension Warren_V1_TaskMove: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_DeleteServiceRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeleteServiceRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}request_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}request_id\0\u{1}down\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2183,6 +2186,7 @@ nonisolated extension Warren_V1_DeleteServiceRequest: SwiftProtobuf.Message, Swi
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.down) }()
       default: break
       }
     }
@@ -2195,12 +2199,16 @@ nonisolated extension Warren_V1_DeleteServiceRequest: SwiftProtobuf.Message, Swi
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 2)
     }
+    if self.down != false {
+      try visitor.visitSingularBoolField(value: self.down, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_DeleteServiceRequest, rhs: Warren_V1_DeleteServiceRequest) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs.down != rhs.down {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

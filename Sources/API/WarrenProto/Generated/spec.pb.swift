@@ -533,6 +533,12 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
   /// Clears the value of `imageUpdates`. Subsequent reads from it will return its default value.
   package mutating func clearImageUpdates() {_uniqueStorage()._imageUpdates = nil}
 
+  /// mount targets that updates do not copy; needs feature level 14
+  package var noCopy: [String] {
+    get {_storage._noCopy}
+    set {_uniqueStorage()._noCopy = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Mode: Equatable, Sendable {
@@ -1768,7 +1774,7 @@ nonisolated extension Warren_V1_JobSchedule: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{3}image_updates\0\u{2}N\u{1}standbys\0\u{2}(https\0\u{1}http\0\u{1}grpc\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{3}image_updates\0\u{3}no_copy\0\u{2}M\u{1}standbys\0\u{2}(https\0\u{1}http\0\u{1}grpc\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1787,6 +1793,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
     var _backups: Dictionary<String,Warren_V1_BackupPolicy> = [:]
     var _standbys: Dictionary<String,Warren_V1_StandbyPolicy> = [:]
     var _imageUpdates: Warren_V1_ImageUpdatePolicy? = nil
+    var _noCopy: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1813,6 +1820,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       _backups = source._backups
       _standbys = source._standbys
       _imageUpdates = source._imageUpdates
+      _noCopy = source._noCopy
     }
   }
 
@@ -1868,6 +1876,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._schedule) }()
         case 21: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_BackupPolicy>.self, value: &_storage._backups) }()
         case 22: try { try decoder.decodeSingularMessageField(value: &_storage._imageUpdates) }()
+        case 23: try { try decoder.decodeRepeatedStringField(value: &_storage._noCopy) }()
         case 100: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: &_storage._standbys) }()
         case 140: try { try decoder.decodeRepeatedMessageField(value: &_storage._https) }()
         case 141: try { try decoder.decodeRepeatedMessageField(value: &_storage._http) }()
@@ -1928,6 +1937,9 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._imageUpdates {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
       } }()
+      if !_storage._noCopy.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._noCopy, fieldNumber: 23)
+      }
       if !_storage._standbys.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: _storage._standbys, fieldNumber: 100)
       }
@@ -1965,6 +1977,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._backups != rhs_storage._backups {return false}
         if _storage._standbys != rhs_storage._standbys {return false}
         if _storage._imageUpdates != rhs_storage._imageUpdates {return false}
+        if _storage._noCopy != rhs_storage._noCopy {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -84,55 +84,136 @@ package nonisolated enum Warren_V1_ServiceEffect: SwiftProtobuf.Enum, Swift.Case
 }
 
 /// The objects that one Compose project has deployed.
-package nonisolated struct Warren_V1_Stack: Sendable {
+package nonisolated struct Warren_V1_Stack: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
+
+  package var meta: Warren_V1_Meta {
+    get {_storage._meta ?? Warren_V1_Meta()}
+    set {_uniqueStorage()._meta = newValue}
+  }
+  /// Returns true if `meta` has been explicitly set.
+  package var hasMeta: Bool {_storage._meta != nil}
+  /// Clears the value of `meta`. Subsequent reads from it will return its default value.
+  package mutating func clearMeta() {_uniqueStorage()._meta = nil}
+
+  /// deleted with it
+  package var members: [Warren_V1_ObjectName] {
+    get {_storage._members}
+    set {_uniqueStorage()._members = newValue}
+  }
+
+  /// used by its services, and never changed or deleted by it
+  package var borrowed: [Warren_V1_ObjectName] {
+    get {_storage._borrowed}
+    set {_uniqueStorage()._borrowed = newValue}
+  }
+
+  /// the numbers of those that are kept; the current one is last
+  package var deploys: [UInt64] {
+    get {_storage._deploys}
+    set {_uniqueStorage()._deploys = newValue}
+  }
+
+  package var deleting: Bool {
+    get {_storage._deleting}
+    set {_uniqueStorage()._deleting = newValue}
+  }
+
+  /// By image name: the digest that a pruned service ran, for a rollback that creates it again.
+  package var prunedImages: Dictionary<String,String> {
+    get {_storage._prunedImages}
+    set {_uniqueStorage()._prunedImages = newValue}
+  }
+
+  /// those that had failed, or were still staged, when the next one replaced them
+  package var failedDeploys: [UInt64] {
+    get {_storage._failedDeploys}
+    set {_uniqueStorage()._failedDeploys = newValue}
+  }
+
+  /// former members that its file has since called external
+  package var disowned: [Warren_V1_ObjectName] {
+    get {_storage._disowned}
+    set {_uniqueStorage()._disowned = newValue}
+  }
+
+  /// ProjectFiles; never in answers
+  package var sealedFiles: Data {
+    get {_storage._sealedFiles}
+    set {_uniqueStorage()._sealedFiles = newValue}
+  }
+
+  /// the deploy that they are from
+  package var filesDeploy: UInt64 {
+    get {_storage._filesDeploy}
+    set {_uniqueStorage()._filesDeploy = newValue}
+  }
+
+  package var imageChecks: [Warren_V1_ImageCheck] {
+    get {_storage._imageChecks}
+    set {_uniqueStorage()._imageChecks = newValue}
+  }
+
+  /// These need feature level 14.
+  package var downServices: [Warren_V1_DownService] {
+    get {_storage._downServices}
+    set {_uniqueStorage()._downServices = newValue}
+  }
+
+  /// the deploys up to this one have lost the values of their secrets and configs
+  package var downDeploy: UInt64 {
+    get {_storage._downDeploy}
+    set {_uniqueStorage()._downDeploy = newValue}
+  }
+
+  /// by relative path; in answers of the API only, never stored
+  package var dataPlaces: Dictionary<String,String> {
+    get {_storage._dataPlaces}
+    set {_uniqueStorage()._dataPlaces = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// A service that "compose down" has deleted.
+package nonisolated struct Warren_V1_DownService: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var name: String = String()
 
-  package var meta: Warren_V1_Meta {
-    get {_meta ?? Warren_V1_Meta()}
-    set {_meta = newValue}
+  package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_since = newValue}
   }
-  /// Returns true if `meta` has been explicitly set.
-  package var hasMeta: Bool {self._meta != nil}
-  /// Clears the value of `meta`. Subsequent reads from it will return its default value.
-  package mutating func clearMeta() {self._meta = nil}
+  /// Returns true if `since` has been explicitly set.
+  package var hasSince: Bool {self._since != nil}
+  /// Clears the value of `since`. Subsequent reads from it will return its default value.
+  package mutating func clearSince() {self._since = nil}
 
-  /// deleted with it
-  package var members: [Warren_V1_ObjectName] = []
+  package var virtualIp: String = String()
 
-  /// used by its services, and never changed or deleted by it
-  package var borrowed: [Warren_V1_ObjectName] = []
+  package var image: String = String()
 
-  /// the numbers of those that are kept; the current one is last
-  package var deploys: [UInt64] = []
-
-  package var deleting: Bool = false
-
-  /// By image name: the digest that a pruned service ran, for a rollback that creates it again.
-  package var prunedImages: Dictionary<String,String> = [:]
-
-  /// those that had failed, or were still staged, when the next one replaced them
-  package var failedDeploys: [UInt64] = []
-
-  /// former members that its file has since called external
-  package var disowned: [Warren_V1_ObjectName] = []
-
-  /// ProjectFiles; never in answers
-  package var sealedFiles: Data = Data()
-
-  /// the deploy that they are from
-  package var filesDeploy: UInt64 = 0
-
-  package var imageChecks: [Warren_V1_ImageCheck] = []
+  package var digest: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _meta: Warren_V1_Meta? = nil
+  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// The files that a deploy was read from.
@@ -633,6 +714,9 @@ package nonisolated struct Warren_V1_RelativeMount: Sendable {
   /// if its record names a directory on a node, this machine's takes that one's place
   package var useLocal: Bool = false
 
+  /// there it has files that are not in git
+  package var untracked: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -999,31 +1083,28 @@ package nonisolated struct Warren_V1_GetStackRequest: Sendable {
   package init() {}
 }
 
-package nonisolated struct Warren_V1_GetStackResponse: @unchecked Sendable {
+package nonisolated struct Warren_V1_GetStackResponse: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var stack: Warren_V1_Stack {
-    get {_storage._stack ?? Warren_V1_Stack()}
-    set {_uniqueStorage()._stack = newValue}
+    get {_stack ?? Warren_V1_Stack()}
+    set {_stack = newValue}
   }
   /// Returns true if `stack` has been explicitly set.
-  package var hasStack: Bool {_storage._stack != nil}
+  package var hasStack: Bool {self._stack != nil}
   /// Clears the value of `stack`. Subsequent reads from it will return its default value.
-  package mutating func clearStack() {_uniqueStorage()._stack = nil}
+  package mutating func clearStack() {self._stack = nil}
 
   /// newest first
-  package var deploys: [Warren_V1_StackDeploy] {
-    get {_storage._deploys}
-    set {_uniqueStorage()._deploys = newValue}
-  }
+  package var deploys: [Warren_V1_StackDeploy] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _stack: Warren_V1_Stack? = nil
 }
 
 package nonisolated struct Warren_V1_RollBackStackRequest: Sendable {
@@ -1100,6 +1181,9 @@ package nonisolated struct Warren_V1_StartUpdateRequest: Sendable {
 
   package var requestID: String = String()
 
+  /// volumes and paths that this update does not copy; needs feature level 14
+  package var noCopy: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1143,6 +1227,9 @@ package nonisolated struct Warren_V1_DeleteStacksRequest: Sendable {
   /// the data does not go to the trash
   package var now: Bool = false
 
+  /// keep the history, and the services' addresses and images
+  package var down: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1170,7 +1257,175 @@ nonisolated extension Warren_V1_ServiceEffect: SwiftProtobuf._ProtoNameProviding
 
 nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Stack"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0\u{3}failed_deploys\0\u{1}disowned\0\u{3}sealed_files\0\u{3}files_deploy\0\u{3}image_checks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0\u{3}failed_deploys\0\u{1}disowned\0\u{3}sealed_files\0\u{3}files_deploy\0\u{3}image_checks\0\u{3}down_services\0\u{3}down_deploy\0\u{3}data_places\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _meta: Warren_V1_Meta? = nil
+    var _members: [Warren_V1_ObjectName] = []
+    var _borrowed: [Warren_V1_ObjectName] = []
+    var _deploys: [UInt64] = []
+    var _deleting: Bool = false
+    var _prunedImages: Dictionary<String,String> = [:]
+    var _failedDeploys: [UInt64] = []
+    var _disowned: [Warren_V1_ObjectName] = []
+    var _sealedFiles: Data = Data()
+    var _filesDeploy: UInt64 = 0
+    var _imageChecks: [Warren_V1_ImageCheck] = []
+    var _downServices: [Warren_V1_DownService] = []
+    var _downDeploy: UInt64 = 0
+    var _dataPlaces: Dictionary<String,String> = [:]
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _meta = source._meta
+      _members = source._members
+      _borrowed = source._borrowed
+      _deploys = source._deploys
+      _deleting = source._deleting
+      _prunedImages = source._prunedImages
+      _failedDeploys = source._failedDeploys
+      _disowned = source._disowned
+      _sealedFiles = source._sealedFiles
+      _filesDeploy = source._filesDeploy
+      _imageChecks = source._imageChecks
+      _downServices = source._downServices
+      _downDeploy = source._downDeploy
+      _dataPlaces = source._dataPlaces
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._meta) }()
+        case 3: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._borrowed) }()
+        case 5: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._deploys) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._deleting) }()
+        case 7: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._prunedImages) }()
+        case 8: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._failedDeploys) }()
+        case 9: try { try decoder.decodeRepeatedMessageField(value: &_storage._disowned) }()
+        case 10: try { try decoder.decodeSingularBytesField(value: &_storage._sealedFiles) }()
+        case 11: try { try decoder.decodeSingularUInt64Field(value: &_storage._filesDeploy) }()
+        case 12: try { try decoder.decodeRepeatedMessageField(value: &_storage._imageChecks) }()
+        case 13: try { try decoder.decodeRepeatedMessageField(value: &_storage._downServices) }()
+        case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._downDeploy) }()
+        case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._dataPlaces) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      try { if let v = _storage._meta {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._members.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._members, fieldNumber: 3)
+      }
+      if !_storage._borrowed.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._borrowed, fieldNumber: 4)
+      }
+      if !_storage._deploys.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._deploys, fieldNumber: 5)
+      }
+      if _storage._deleting != false {
+        try visitor.visitSingularBoolField(value: _storage._deleting, fieldNumber: 6)
+      }
+      if !_storage._prunedImages.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._prunedImages, fieldNumber: 7)
+      }
+      if !_storage._failedDeploys.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._failedDeploys, fieldNumber: 8)
+      }
+      if !_storage._disowned.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._disowned, fieldNumber: 9)
+      }
+      if !_storage._sealedFiles.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._sealedFiles, fieldNumber: 10)
+      }
+      if _storage._filesDeploy != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._filesDeploy, fieldNumber: 11)
+      }
+      if !_storage._imageChecks.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._imageChecks, fieldNumber: 12)
+      }
+      if !_storage._downServices.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._downServices, fieldNumber: 13)
+      }
+      if _storage._downDeploy != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._downDeploy, fieldNumber: 14)
+      }
+      if !_storage._dataPlaces.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._dataPlaces, fieldNumber: 15)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_Stack, rhs: Warren_V1_Stack) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._meta != rhs_storage._meta {return false}
+        if _storage._members != rhs_storage._members {return false}
+        if _storage._borrowed != rhs_storage._borrowed {return false}
+        if _storage._deploys != rhs_storage._deploys {return false}
+        if _storage._deleting != rhs_storage._deleting {return false}
+        if _storage._prunedImages != rhs_storage._prunedImages {return false}
+        if _storage._failedDeploys != rhs_storage._failedDeploys {return false}
+        if _storage._disowned != rhs_storage._disowned {return false}
+        if _storage._sealedFiles != rhs_storage._sealedFiles {return false}
+        if _storage._filesDeploy != rhs_storage._filesDeploy {return false}
+        if _storage._imageChecks != rhs_storage._imageChecks {return false}
+        if _storage._downServices != rhs_storage._downServices {return false}
+        if _storage._downDeploy != rhs_storage._downDeploy {return false}
+        if _storage._dataPlaces != rhs_storage._dataPlaces {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DownService: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DownService"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}since\0\u{3}virtual_ip\0\u{1}image\0\u{1}digest\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1179,17 +1434,10 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._meta) }()
-      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.members) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.borrowed) }()
-      case 5: try { try decoder.decodeRepeatedUInt64Field(value: &self.deploys) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.deleting) }()
-      case 7: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.prunedImages) }()
-      case 8: try { try decoder.decodeRepeatedUInt64Field(value: &self.failedDeploys) }()
-      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.disowned) }()
-      case 10: try { try decoder.decodeSingularBytesField(value: &self.sealedFiles) }()
-      case 11: try { try decoder.decodeSingularUInt64Field(value: &self.filesDeploy) }()
-      case 12: try { try decoder.decodeRepeatedMessageField(value: &self.imageChecks) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.virtualIp) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.image) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.digest) }()
       default: break
       }
     }
@@ -1203,55 +1451,27 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
-    try { if let v = self._meta {
+    try { if let v = self._since {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
-    if !self.members.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.members, fieldNumber: 3)
+    if !self.virtualIp.isEmpty {
+      try visitor.visitSingularStringField(value: self.virtualIp, fieldNumber: 3)
     }
-    if !self.borrowed.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.borrowed, fieldNumber: 4)
+    if !self.image.isEmpty {
+      try visitor.visitSingularStringField(value: self.image, fieldNumber: 4)
     }
-    if !self.deploys.isEmpty {
-      try visitor.visitPackedUInt64Field(value: self.deploys, fieldNumber: 5)
-    }
-    if self.deleting != false {
-      try visitor.visitSingularBoolField(value: self.deleting, fieldNumber: 6)
-    }
-    if !self.prunedImages.isEmpty {
-      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.prunedImages, fieldNumber: 7)
-    }
-    if !self.failedDeploys.isEmpty {
-      try visitor.visitPackedUInt64Field(value: self.failedDeploys, fieldNumber: 8)
-    }
-    if !self.disowned.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.disowned, fieldNumber: 9)
-    }
-    if !self.sealedFiles.isEmpty {
-      try visitor.visitSingularBytesField(value: self.sealedFiles, fieldNumber: 10)
-    }
-    if self.filesDeploy != 0 {
-      try visitor.visitSingularUInt64Field(value: self.filesDeploy, fieldNumber: 11)
-    }
-    if !self.imageChecks.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.imageChecks, fieldNumber: 12)
+    if !self.digest.isEmpty {
+      try visitor.visitSingularStringField(value: self.digest, fieldNumber: 5)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Warren_V1_Stack, rhs: Warren_V1_Stack) -> Bool {
+  package static func ==(lhs: Warren_V1_DownService, rhs: Warren_V1_DownService) -> Bool {
     if lhs.name != rhs.name {return false}
-    if lhs._meta != rhs._meta {return false}
-    if lhs.members != rhs.members {return false}
-    if lhs.borrowed != rhs.borrowed {return false}
-    if lhs.deploys != rhs.deploys {return false}
-    if lhs.deleting != rhs.deleting {return false}
-    if lhs.prunedImages != rhs.prunedImages {return false}
-    if lhs.failedDeploys != rhs.failedDeploys {return false}
-    if lhs.disowned != rhs.disowned {return false}
-    if lhs.sealedFiles != rhs.sealedFiles {return false}
-    if lhs.filesDeploy != rhs.filesDeploy {return false}
-    if lhs.imageChecks != rhs.imageChecks {return false}
+    if lhs._since != rhs._since {return false}
+    if lhs.virtualIp != rhs.virtualIp {return false}
+    if lhs.image != rhs.image {return false}
+    if lhs.digest != rhs.digest {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2039,7 +2259,7 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_RelativeMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RelativeMount"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}origin\0\u{1}file\0\u{3}has_content\0\u{3}use_local\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}origin\0\u{1}file\0\u{3}has_content\0\u{3}use_local\0\u{1}untracked\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2052,6 +2272,7 @@ nonisolated extension Warren_V1_RelativeMount: SwiftProtobuf.Message, SwiftProto
       case 3: try { try decoder.decodeSingularBoolField(value: &self.file) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.hasContent_p) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.useLocal) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.untracked) }()
       default: break
       }
     }
@@ -2077,6 +2298,9 @@ nonisolated extension Warren_V1_RelativeMount: SwiftProtobuf.Message, SwiftProto
     if self.useLocal != false {
       try visitor.visitSingularBoolField(value: self.useLocal, fieldNumber: 5)
     }
+    if self.untracked != false {
+      try visitor.visitSingularBoolField(value: self.untracked, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2086,6 +2310,7 @@ nonisolated extension Warren_V1_RelativeMount: SwiftProtobuf.Message, SwiftProto
     if lhs.file != rhs.file {return false}
     if lhs.hasContent_p != rhs.hasContent_p {return false}
     if lhs.useLocal != rhs.useLocal {return false}
+    if lhs.untracked != rhs.untracked {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2750,74 +2975,36 @@ nonisolated extension Warren_V1_GetStackResponse: SwiftProtobuf.Message, SwiftPr
   package static let protoMessageName: String = _protobuf_package + ".GetStackResponse"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}deploys\0")
 
-  fileprivate class _StorageClass {
-    var _stack: Warren_V1_Stack? = nil
-    var _deploys: [Warren_V1_StackDeploy] = []
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _stack = source._stack
-      _deploys = source._deploys
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._stack) }()
-        case 2: try { try decoder.decodeRepeatedMessageField(value: &_storage._deploys) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._stack) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.deploys) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._stack {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      if !_storage._deploys.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._deploys, fieldNumber: 2)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._stack {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.deploys.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.deploys, fieldNumber: 2)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_GetStackResponse, rhs: Warren_V1_GetStackResponse) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._stack != rhs_storage._stack {return false}
-        if _storage._deploys != rhs_storage._deploys {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._stack != rhs._stack {return false}
+    if lhs.deploys != rhs.deploys {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2919,7 +3106,7 @@ nonisolated extension Warren_V1_RollBackStackResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_StartUpdateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StartUpdateRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}services\0\u{3}no_rehearsal\0\u{1}deploy\0\u{3}request_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}services\0\u{3}no_rehearsal\0\u{1}deploy\0\u{3}request_id\0\u{3}no_copy\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2932,6 +3119,7 @@ nonisolated extension Warren_V1_StartUpdateRequest: SwiftProtobuf.Message, Swift
       case 3: try { try decoder.decodeSingularBoolField(value: &self.noRehearsal) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._deploy) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.noCopy) }()
       default: break
       }
     }
@@ -2957,6 +3145,9 @@ nonisolated extension Warren_V1_StartUpdateRequest: SwiftProtobuf.Message, Swift
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 5)
     }
+    if !self.noCopy.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.noCopy, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2966,6 +3157,7 @@ nonisolated extension Warren_V1_StartUpdateRequest: SwiftProtobuf.Message, Swift
     if lhs.noRehearsal != rhs.noRehearsal {return false}
     if lhs._deploy != rhs._deploy {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs.noCopy != rhs.noCopy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3007,7 +3199,7 @@ nonisolated extension Warren_V1_StartUpdateResponse: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_DeleteStacksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeleteStacksRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}volumes\0\u{3}request_id\0\u{1}now\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}volumes\0\u{3}request_id\0\u{1}now\0\u{1}down\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3019,6 +3211,7 @@ nonisolated extension Warren_V1_DeleteStacksRequest: SwiftProtobuf.Message, Swif
       case 2: try { try decoder.decodeSingularBoolField(value: &self.volumes) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.now) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.down) }()
       default: break
       }
     }
@@ -3037,6 +3230,9 @@ nonisolated extension Warren_V1_DeleteStacksRequest: SwiftProtobuf.Message, Swif
     if self.now != false {
       try visitor.visitSingularBoolField(value: self.now, fieldNumber: 4)
     }
+    if self.down != false {
+      try visitor.visitSingularBoolField(value: self.down, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3045,6 +3241,7 @@ nonisolated extension Warren_V1_DeleteStacksRequest: SwiftProtobuf.Message, Swif
     if lhs.volumes != rhs.volumes {return false}
     if lhs.requestID != rhs.requestID {return false}
     if lhs.now != rhs.now {return false}
+    if lhs.down != rhs.down {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

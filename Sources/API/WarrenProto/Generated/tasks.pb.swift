@@ -595,6 +595,12 @@ package nonisolated struct Warren_V1_Task: @unchecked Sendable {
     set {_uniqueStorage()._dataFindings = newValue}
   }
 
+  /// Those of starts_after that have to be healthy. After a boot, the node starts this task when theirs are.
+  package var startsAfterHealthy: [String] {
+    get {_storage._startsAfterHealthy}
+    set {_uniqueStorage()._startsAfterHealthy = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1915,7 +1921,7 @@ nonisolated extension Warren_V1_ServiceControl: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Task"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{3}data_findings\0\u{2}\u{b}crashes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{3}data_findings\0\u{3}starts_after_healthy\0\u{2}\u{a}crashes\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1948,6 +1954,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _control: Warren_V1_ServiceControl? = nil
     var _run: Warren_V1_TaskRun? = nil
     var _dataFindings: [Warren_V1_Finding] = []
+    var _startsAfterHealthy: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1988,6 +1995,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _control = source._control
       _run = source._run
       _dataFindings = source._dataFindings
+      _startsAfterHealthy = source._startsAfterHealthy
     }
   }
 
@@ -2035,6 +2043,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 27: try { try decoder.decodeSingularMessageField(value: &_storage._control) }()
         case 28: try { try decoder.decodeSingularMessageField(value: &_storage._run) }()
         case 29: try { try decoder.decodeRepeatedMessageField(value: &_storage._dataFindings) }()
+        case 30: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterHealthy) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._crashes) }()
         default: break
         }
@@ -2135,6 +2144,9 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._dataFindings.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._dataFindings, fieldNumber: 29)
       }
+      if !_storage._startsAfterHealthy.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._startsAfterHealthy, fieldNumber: 30)
+      }
       try { if let v = _storage._crashes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
@@ -2177,6 +2189,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._control != rhs_storage._control {return false}
         if _storage._run != rhs_storage._run {return false}
         if _storage._dataFindings != rhs_storage._dataFindings {return false}
+        if _storage._startsAfterHealthy != rhs_storage._startsAfterHealthy {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -411,6 +411,9 @@ package nonisolated struct Warren_V1_StackUpdate: Sendable {
   /// the services that were up before the deploy, and have to be afterwards
   package var serving: [String] = []
 
+  /// as in StartUpdateRequest
+  package var noCopy: [String] = []
+
   /// that the copy needed in the rehearsal
   package var startTime: SwiftProtobuf.Google_Protobuf_Duration {
     get {_startTime ?? SwiftProtobuf.Google_Protobuf_Duration()}
@@ -786,7 +789,7 @@ nonisolated extension Warren_V1_CheckImagesResponse: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackUpdate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}stage\0\u{1}services\0\u{3}no_rehearsal\0\u{1}caller\0\u{1}changes\0\u{3}backup_destination\0\u{3}backup_time\0\u{3}previous_deploy\0\u{1}fault\0\u{3}last_lines\0\u{1}serving\0\u{4}\u{8}start_time\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}stage\0\u{1}services\0\u{3}no_rehearsal\0\u{1}caller\0\u{1}changes\0\u{3}backup_destination\0\u{3}backup_time\0\u{3}previous_deploy\0\u{1}fault\0\u{3}last_lines\0\u{1}serving\0\u{3}no_copy\0\u{4}\u{7}start_time\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -806,6 +809,7 @@ nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobu
       case 10: try { try decoder.decodeSingularStringField(value: &self.fault) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.lastLines) }()
       case 12: try { try decoder.decodeRepeatedStringField(value: &self.serving) }()
+      case 13: try { try decoder.decodeRepeatedStringField(value: &self.noCopy) }()
       case 20: try { try decoder.decodeSingularMessageField(value: &self._startTime) }()
       default: break
       }
@@ -853,6 +857,9 @@ nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobu
     if !self.serving.isEmpty {
       try visitor.visitRepeatedStringField(value: self.serving, fieldNumber: 12)
     }
+    if !self.noCopy.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.noCopy, fieldNumber: 13)
+    }
     try { if let v = self._startTime {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
     } }()
@@ -872,6 +879,7 @@ nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobu
     if lhs.fault != rhs.fault {return false}
     if lhs.lastLines != rhs.lastLines {return false}
     if lhs.serving != rhs.serving {return false}
+    if lhs.noCopy != rhs.noCopy {return false}
     if lhs._startTime != rhs._startTime {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

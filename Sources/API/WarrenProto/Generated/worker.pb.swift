@@ -1819,6 +1819,9 @@ package nonisolated struct Warren_V1_DataClones: Sendable {
   /// Clears the value of `maxFreeze`. Subsequent reads from it will return its default value.
   package mutating func clearMaxFreeze() {self._maxFreeze = nil}
 
+  /// directories in the trash that may be deleted to make room
+  package var yielding: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -5622,7 +5625,7 @@ nonisolated extension Warren_V1_TagAnswer: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_DataClones: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DataClones"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clones\0\u{3}max_freeze\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clones\0\u{3}max_freeze\0\u{1}yielding\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5632,6 +5635,7 @@ nonisolated extension Warren_V1_DataClones: SwiftProtobuf.Message, SwiftProtobuf
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.clones) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._maxFreeze) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.yielding) }()
       default: break
       }
     }
@@ -5648,12 +5652,16 @@ nonisolated extension Warren_V1_DataClones: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._maxFreeze {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    if !self.yielding.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.yielding, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_DataClones, rhs: Warren_V1_DataClones) -> Bool {
     if lhs.clones != rhs.clones {return false}
     if lhs._maxFreeze != rhs._maxFreeze {return false}
+    if lhs.yielding != rhs.yielding {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClientKit
+import ClusterModel
 import CommandKit
 import WarrenAPI
 import WarrenProto
@@ -23,6 +24,8 @@ struct StackInspect: AsyncParsableCommand {
     if let deploy = stack.deploys.last { text += "Deploy: \(deploy)\n" }
     if stack.deleting { text += "State: being deleted\n" }
     text += section("Members", stack.members) + section("Borrowed", stack.borrowed)
+    let places = stack.dataPlaces.sorted(on: \.key).map { "  " + TextTable.singleLine("\($0): \($1)") + "\n" }
+    if !places.isEmpty { text += "Data:\n" + places.joined() }
     try format.print(stack, id: stack.name, text: text)
   }
 }

@@ -8,7 +8,7 @@ import WarrenProto
 extension StackRollback {
   func rollBackWithData(_ client: WarrenClient) async throws {
     // Require a recent manager. An older one would treat a data rollback as a restore from a backup.
-    try await client.require(.operability, options.callOptions)
+    try await client.require((keep + replace).isEmpty ? .operability : .independence, options.callOptions)
     let deploys = try await client.stack(name, options.callOptions).deploys
     let latest = deploys.filter(\.hasCheckpoint).sorted {
       $0.checkpoint.takenAt.seconds > $1.checkpoint.takenAt.seconds
@@ -16,11 +16,13 @@ extension StackRollback {
     guard let from = deploys.first?.number, let target = to ?? latest.first?.number else {
       throw WarrenError(
         .failedPrecondition,
-        "stack \(name) has no copy of its data; only 'warren stack update' and --rehearse keep one; "
-          + "after 'down' the copies are only volumes in 'warren volume list --deleted'")
+        "stack \(name) has no copy of its data; only 'warren stack update' and --rehearse keep one, "
+          + "for up to 7 days; see: warren backup snapshots")
     }
     var request = RestoreRequest(.stack, name: name)
     request.rollback = RestoreRequest.Rollback(from: from, to: target)
+    request.rollback?.kept = keep
+    request.rollback?.replaced = replace
     try await confirm(request, to: target, with: client)
     let start = { try await client.startRestore(request, isDryRun: false, options.streamOptions).operation }
     if waiting.detach {
@@ -30,8 +32,13 @@ extension StackRollback {
     let operation = try await OperationWait(client: client, timeout: options.settings.timeout).run(start)
     for finding in operation.findings where !finding.isChange { finding.printNote() }
     try operation.requireSuccess()
-    let undo = DataCheckpoint.command(forStack: name, deploy: from)
-    Terminal.note("note: to undo this rollback: \(undo)")
+    // A node whose trash had no room for the replaced files has said where they are instead.
+    if try await client.stack(name, options.callOptions).deploys.contains(where: {
+      $0.number == from && $0.hasCheckpoint
+    }) {
+      let undo = [DataCheckpoint.command(forStack: name, deploy: from)] + replace.map { "--replace \($0.shellWord)" }
+      Terminal.safeNote("note: to undo this rollback: \(undo.joined(separator: " "))")
+    }
     let services = try await client.allServices(stack: name, options.callOptions).filter { !$0.deleting }
     try await VerdictWait(for: services, client, options.settings).wait()
     let text = "✓ Stack rolled back with its data: \(name)\n  Deploy: \(from) → \(target)\n"

@@ -18,6 +18,11 @@ struct StackRollback: AsyncParsableCommand {
   @Option(help: ArgumentHelp("Which deploy (default: the previous one).", valueName: "number")) var to: UInt64?
   @Flag(help: "Also return to the data from before an update (default: the latest). Later writes go to the trash.")
   var withData = false
+  @Option(help: ArgumentHelp("With --with-data: leave this volume or path as it is (repeatable).", valueName: "name"))
+  var keep: [String] = []
+  @Option(
+    help: ArgumentHelp("With --with-data: also replace this path, which would stay (repeatable).", valueName: "name"))
+  var replace: [String] = []
   @OptionGroup var confirmation: Confirmation
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
@@ -25,6 +30,7 @@ struct StackRollback: AsyncParsableCommand {
 
   func validate() throws {
     if to == 0 { throw ValidationError("there is no deploy 0; leave --to out for the previous one") }
+    if !withData, !(keep + replace).isEmpty { throw ValidationError("--keep and --replace need --with-data") }
   }
 
   func run() async throws {
@@ -42,6 +48,7 @@ struct StackRollback: AsyncParsableCommand {
       }
       let findings = try response.findings.map(Finding.init(wire:))
       findings.printAboutData()
+      Terminal.notes(findings.filter { $0.kind == .kept && $0.object.secretKind != nil }.map(\.text))
       Terminal.notes(try Self.notes(onCopiesAmong: volumes, mountedBy: response.services.map(\.spec)))
       if format.isText { DeployReport.printChanges(findings.filter(\.isChange).map(\.text)) }
       let results = try response.services.map { new in

@@ -17,6 +17,8 @@ struct StackUpdateCommand: AsyncParsableCommand {
   @Argument(help: "Name of the stack.") var name: String
   @Argument(help: "Services of the stack (default: all).") var services: [String] = []
   @Flag(help: "Deploy without trying the images on a copy first.") var noRehearsal = false
+  @Option(help: ArgumentHelp("Do not copy this volume or path, this once (repeatable).", valueName: "name"))
+  var noCopy: [String] = []
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -26,6 +28,7 @@ struct StackUpdateCommand: AsyncParsableCommand {
       $0.stack = name
       $0.services = services
       $0.noRehearsal = noRehearsal
+      $0.noCopy = noCopy
     }
     try await options.withClient { client in
       let updates = UpdateWait(client, options.settings)

@@ -66,11 +66,14 @@ package struct Deployment {
 
   /// Sends the request to the leader. If the leader accepts it, prints warnings about the services that it declares.
   private func submit(_ request: DeployRequest, _ paths: LocalPaths, isDryRun: Bool) async throws -> ApplyPlan {
-    var wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
+    let ownPaths = paths.set.stack == nil || nodes.localNode == nil ? [] : paths.mounted.filter(\.hasContent)
+    let untracked = await GitCommit.untracked(among: ownPaths.map(\.mount.source), in: paths.set.sourceFiles.directory)
+    var wire = try request.wire(paths.set, paths: paths.mounted, untracked: untracked, localNode: nodes.localNode)
     if paths.set.stack != nil { wire.intent.commit = await GitCommit.of(directory: paths.set.sourceFiles.directory) }
     // Require recent managers. An older leader would store newer service fields, but never act on them.
-    if paths.set.services.contains(where: { $0.spec.requiredFeatureLevel >= .resilience }) {
-      try FeatureLevel.resilience.require(ofManagersAmong: nodes)
+    for level in [FeatureLevel.resilience, .independence]
+    where paths.set.services.contains(where: { $0.spec.requiredFeatureLevel >= level }) {
+      try level.require(ofManagersAmong: nodes)
     }
     var first = wire
     first.unlessFilesNeeded = !isDryRun && !paths.mounted.isEmpty

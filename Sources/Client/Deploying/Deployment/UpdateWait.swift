@@ -15,7 +15,9 @@ package struct UpdateWait {
   }
 
   package func start(_ request: Warren_V1_StartUpdateRequest) async throws -> Warren_V1_Operation {
-    try await client.startUpdate(request, options.callOptions)
+    // An older manager would ignore the names, and copy everything.
+    if !request.noCopy.isEmpty { try await client.require(.independence, options.callOptions) }
+    return try await client.startUpdate(request, options.callOptions)
   }
 
   /// - Returns: the operation when it has finished, whatever its result.

@@ -30,7 +30,9 @@ struct BuildJob {
     arguments = try BuildArguments(values, inherited: ProcessInfo.processInfo.environment)
     let file = self.flags.last { $0.hasPrefix("--file=") }.map { String($0.dropFirst("--file=".count)) }
     let isLocal = FileManager.default.fileExists(atPath: build.context)
-    path = isLocal && build.inlineDockerfile == nil ? file ?? "\(build.context)/Dockerfile" : nil
+    let standard = ["Dockerfile", "Containerfile"].map { "\(build.context)/\($0)" }
+    let found = file ?? standard.first(where: FileManager.default.fileExists) ?? standard[0]
+    path = isLocal && build.inlineDockerfile == nil ? found : nil
     let text = build.inlineDockerfile ?? path.flatMap { try? String(contentsOfFile: $0, encoding: .utf8) }
     dockerfile = text.map { Dockerfile($0, arguments: values) }
   }

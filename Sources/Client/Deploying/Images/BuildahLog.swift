@@ -11,9 +11,10 @@ struct BuildahLog {
   mutating func read(_ line: Substring) {
     if line.count == 64, line.allSatisfy(\.isHexDigit) {
       image = String(line)
-    } else if line.hasPrefix("--> "), let id = line.split(separator: " ").last, id.count > 10,
+    } else if line.contains("--> "), let id = line.split(separator: " ").last, id.count > 10,
       id.allSatisfy(\.isHexDigit)
     {
+      // The arrow follows the step's output directly if that does not end in a newline.
       if !isNewStage { stageImages.removeLast() }
       stageImages.append(String(id))
       isNewStage = false

@@ -12,7 +12,9 @@ struct BuildahTool: BuildTool {
   var program: String { store.program }
 
   func has(_ image: ImageReference) async -> Bool {
-    (try? await store.images().contains { $0.names.contains("\(image)") }) ?? false
+    // A build by hand with a short name is stored under `localhost/`.
+    let names = ["\(image)", "\(image)".replacing(/^docker\.io\/(library\/)?/, with: "localhost/")]
+    return (try? await store.images().contains { $0.names.contains(where: names.contains) }) ?? false
   }
 
   func build(_ job: BuildJob) async throws -> String {
@@ -57,6 +59,8 @@ struct BuildahTool: BuildTool {
       let text = dockerfile.forBuildah { base in
         let (local, full) = (try? ImageReference("localhost/\(base)"), try? ImageReference(base))
         return names.contains(local?.description ?? "") && !names.contains(full?.description ?? "")
+      } content: {
+        try? Data(contentsOf: URL(filePath: "\(job.build.context)/\($0)"))
       }
       try text.write(toFile: "\(directory)/Dockerfile", atomically: false, encoding: .utf8)
       flags = flags.filter { !$0.hasPrefix("--file=") } + ["--file=\(directory)/Dockerfile"]

@@ -38,7 +38,8 @@ struct Dockerfile {
     globals = instructions.prefix { $0.keyword != "FROM" }.filter { $0.keyword == "ARG" }
     for word in globals.flatMap(\.operands) {
       let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-      globalValues[parts[0]] = arguments[parts[0]] ?? parts.dropFirst().first.flatMap(expand)
+      let isPredefined = parts[0].wholeMatch(of: /(TARGET|BUILD)(PLATFORM|OS|ARCH|VARIANT)/) != nil
+      globalValues[parts[0]] = arguments[parts[0]] ?? (parts.count == 2 ? expand(parts[1]) : isPredefined ? nil : "")
     }
   }
 
@@ -58,26 +59,67 @@ struct Dockerfile {
   /// The text to give Buildah or Podman, so that they build what Docker would.
   ///
   /// Bases get their full names, because distributions alias some short names to other registries than Docker Hub.
-  /// Each `ARG` is followed by another whose name depends on the value: Buildah's cache compares only the names, and
-  /// would reuse a step such as `ENV A=$A` after `A` has changed (https://github.com/containers/buildah/issues/5501).
-  /// - Parameter isLocal: whether the builder has this base under `localhost/`, as it names an image built by hand.
-  func forBuildah(isLocal: (String) -> Bool) -> String {
-    instructions.enumerated().map { index, instruction in
-      if instruction.keyword == "ARG", instructions[..<index].contains(where: { $0.keyword == "FROM" }) {
-        return instruction.text + "ARG WARREN_\(fingerprint(of: instruction))=\n"
-      }
+  /// Buildah's cache compares only the names of arguments (https://github.com/containers/buildah/issues/5501), and not
+  /// what a step mounts. So each of these gets an `ARG` whose name depends on what the cache would miss.
+  /// - Parameters:
+  ///   - isLocal: whether the builder has this base under `localhost/`, as it names an image built by hand.
+  ///   - content: reads a file of the context; nil for a directory.
+  func forBuildah(isLocal: (String) -> Bool, content: (String) -> Data?) -> String {
+    instructions.map { instruction in
+      if instruction.keyword == "ARG", stage(of: instruction) != nil { return withCacheKey(instruction) }
+      if instruction.keyword == "RUN" { return cacheKeys(ofMountsIn: instruction, content) + instruction.text }
       guard let (word, value) = source(of: instruction), !instruction.hasHeredoc else { return instruction.text }
-      let name = isLocal(value) ? value : image(named: value, in: instruction)?.description ?? value
-      guard instruction.keyword == "FROM" else { return instruction.text.replacing(word, with: "--from=\(name)") }
-      return (["FROM"] + instruction.flags + [name] + instruction.operands.dropFirst()).joined(separator: " ") + "\n"
+      let parent = stage(named: value, before: instruction)
+      // Buildah, unlike Docker, tells the names of stages apart by their case.
+      let name = parent?.operands.last ?? (isLocal(value) ? nil : image(named: value, in: instruction)?.description)
+      guard instruction.keyword == "FROM" else {
+        return instruction.text.replacing(word, with: "--from=\(name ?? value)")
+      }
+      let words = ["FROM"] + instruction.flags + [name ?? value] + instruction.operands.dropFirst()
+      return words.joined(separator: " ") + "\n" + inheritedArguments(of: instruction).map(withCacheKey).joined()
     }.joined()
   }
 
-  /// A digest of all that can determine the values of an `ARG`, apart from the instructions before it in its stage.
-  private func fingerprint(of instruction: Instruction) -> String {
-    let inherits = globals.contains { !Set($0.names).isDisjoint(with: instruction.names) }
-    let inputs = ([instruction] + (inherits ? globals : [])).map { [$0.words, $0.names.map { arguments[$0] }] }
-    return SHA256.hash(data: Data("\(inputs)".utf8)).prefix(8).map { String($0, radix: 16) }.joined()
+  private func withCacheKey(_ argument: Instruction) -> String {
+    let inherits = globals.contains { !Set($0.names).isDisjoint(with: argument.names) }
+    let inputs = ([argument] + (inherits ? globals : [])).map { [$0.words, $0.names.map { arguments[$0] }] }
+    return argument.text + Self.cacheKey(Data("\(inputs)".utf8))
+  }
+
+  /// A step that mounts a file runs again when that changes. One that mounts a directory or a stage always does.
+  private func cacheKeys(ofMountsIn step: Instruction, _ content: (String) -> Data?) -> String {
+    step.flags.filter { $0.hasPrefix("--mount=") }.compactMap { flag in
+      func option(_ names: String...) -> String? {
+        let pairs = flag.dropFirst("--mount=".count).split(separator: ",").map { $0.split(separator: "=") }
+        return pairs.first { names.contains(String($0.first ?? "")) }?.last.map(String.init)
+      }
+      guard option("type") ?? "bind" == "bind" else { return nil }
+      let file = option("from") == nil ? option("source", "src").flatMap(content) : nil
+      return Self.cacheKey(file ?? Data(UUID().uuidString.utf8))
+    }.joined()
+  }
+
+  private static func cacheKey(_ input: Data) -> String {
+    "ARG WARREN_\(SHA256.hash(data: input).prefix(8).map { String($0, radix: 16) }.joined())=\n"
+  }
+
+  /// The `ARG` instructions of the stages that a stage is built on. Docker passes them on, and Buildah does not.
+  private func inheritedArguments(of start: Instruction) -> [Instruction] {
+    guard let parent = source(of: start).flatMap({ stage(named: $0.value, before: start) }) else { return [] }
+    let own = instructions.filter { $0.keyword == "ARG" && stage(of: $0)?.line == parent.line }
+    return inheritedArguments(of: parent) + own
+  }
+
+  /// The `FROM` of the stage that an instruction is in.
+  private func stage(of instruction: Instruction) -> Instruction? {
+    instructions.last { $0.keyword == "FROM" && $0.line < instruction.line }
+  }
+
+  private func stage(named name: String, before instruction: Instruction) -> Instruction? {
+    instructions.last {
+      $0.keyword == "FROM" && $0.operands.count == 3 && $0.line < instruction.line
+        && $0.operands.last?.lowercased() == name.lowercased()
+    }
   }
 
   /// The word that names the stage or image from which an instruction reads, and that name. Nil if there is none, or
@@ -92,8 +134,7 @@ struct Dockerfile {
 
   /// Nil if the name stands for an earlier stage, or for no image.
   private func image(named name: String, in instruction: Instruction) -> ImageReference? {
-    let stages = instructions.filter { $0.keyword == "FROM" && $0.operands.count == 3 && $0.line < instruction.line }
-    let isStage = Int(name) != nil || stages.contains { $0.operands.last?.lowercased() == name.lowercased() }
+    let isStage = Int(name) != nil || stage(named: name, before: instruction) != nil
     return isStage || name == "scratch" ? nil : try? ImageReference(name)
   }
 

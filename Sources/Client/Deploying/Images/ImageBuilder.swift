@@ -44,10 +44,10 @@ package struct ImageBuilder {
     var images: [String: String] = [:]
     for job in Self.inOrder(of: wanted, among: jobs) {
       guard let service = services.first(where: { $0.spec.name == job.subject }) else {
-        if await !tool.has(job.name) { _ = try await run(job, with: tool) }
+        if await !tool.has(job.name) { _ = try await run(job, with: tool, inventory) }
         continue
       }
-      let id = try await run(job, with: tool)
+      let id = try await run(job, with: tool, inventory)
       let name = inventory.reference(forBuild: BuildName(repository: job.build.repository, id: id, for: service.image))
       var copies = inventory.copies(of: name)
       if copies.isEmpty { copies = try await load(id, of: job, as: name, with: tool, nodes) }
@@ -60,12 +60,13 @@ package struct ImageBuilder {
   /// Builds an image as `docker build` does, and loads it under each name.
   package func build(context: String, names: [String], _ nodes: [ClusterNode]) async throws {
     let tool = try await BuildTools.choose()
+    let inventory = await ImageInventory(of: nodes, client)
     var flags = flags
     for name in names {
       let build = ImageBuild(
         repository: BuildahStore.commandPrefix + (try ImageReference(name)).repository, context: context)
       let job = try BuildJob(build, of: name, name: name, flags: flags, variables: variables)
-      _ = try await load(try await run(job, with: tool), of: job, as: "\(job.name)", with: tool, nodes)
+      _ = try await load(try await run(job, with: tool, inventory), of: job, as: "\(job.name)", with: tool, nodes)
       // All names must stand for the same image, so let the builds for the remaining names use the cache.
       flags.removeAll { $0 == "--no-cache" || $0 == "--pull" }
     }
@@ -81,7 +82,17 @@ package struct ImageBuilder {
     return jobs.filter { wanted.contains($0.subject) }.flatMap(withBases)
   }
 
-  private func run(_ job: BuildJob, with tool: any BuildTool) async throws -> String {
+  private func run(_ job: BuildJob, with tool: any BuildTool, _ inventory: ImageInventory) async throws -> String {
+    for base in job.bases where base != job.name && inventory.newestCopy(of: "\(base)")?.isLocal == true {
+      if await tool.has(base) { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "cannot \(job.action); its base \(base) was built or loaded here, but \(tool.program) does not have it, and "
+          + "would pull another image of that name; no service was changed; build the base again with "
+          + "'warren docker build -t \(base) DIRECTORY', or load its archive with '\(tool.program) "
+          + "\(tool.program == "docker" ? "load -i " : "pull docker-archive:")FILE'; if the registry has the right "
+          + "image, run: \(tool.program) pull \(base)")
+    }
     Terminal.safeNote("Building \(job.subject) with \(tool.program)")
     return try await tool.build(job)
   }

@@ -75,7 +75,10 @@ package struct DeployRequest {
   /// - Parameters:
   ///   - set: the parsed project files, with small read-only mounts already converted to configs.
   ///   - paths: the relative mount paths that were not converted to configs.
-  func wire(_ set: DocumentSet, paths: [RelativePath], localNode: NodeID?) throws -> Warren_V1_ApplyServicesRequest {
+  ///   - untracked: the sources of those that have files which are not in git.
+  func wire(_ set: DocumentSet, paths: [RelativePath], untracked: Set<String> = [], localNode: NodeID?) throws
+    -> Warren_V1_ApplyServicesRequest
+  {
     var request = Self.resources(of: set)
     request.stack = set.stack ?? ""
     if prunes { request.pruneStack = request.stack }
@@ -102,6 +105,7 @@ package struct DeployRequest {
           $0.target = path.mount.target
           $0.origin = path.origin.wire
           $0.file = path.isFile
+          $0.untracked = untracked.contains(path.mount.source)
           $0.hasContent_p = path.hasContent
           $0.useLocal = forced.contains(where: path.mount.source.isWithin)
         })

@@ -54,7 +54,7 @@ struct ComposeDown: AsyncParsableCommand {
       if isWhole {
         try await deleteStack(project, withVolumes: takesAllVolumes, client)
       } else {
-        try await project.delete(leaving, client)
+        try await project.delete(leaving, isDown: !volumes, client)
       }
       if services.isEmpty, !isWhole {
         let names = all.filter { !leaving.contains($0) }.map(\.spec.name).joined(separator: ", ")
@@ -86,7 +86,7 @@ struct ComposeDown: AsyncParsableCommand {
     let operations: [Warren_V1_Operation]
     do {
       operations = try await client.deleteStacks(
-        [project.name], withVolumes: withVolumes, now: false, options.callOptions)
+        [project.name], withVolumes: withVolumes, now: false, isDown: !volumes, options.callOptions)
     } catch  where ErrorKind(error) == .notFound { return Terminal.notes(["project \(project.name) is not deployed"]) }
     for started in operations {
       let operation = try await OperationWait(client: client, timeout: options.convergenceTimeout).wait(for: started)

@@ -27,7 +27,7 @@ struct ComposeRm: AsyncParsableCommand {
         return stop || isIdle && !alive.contains { $0.task.serviceID.rawValue == service.id }
       }
       if leaving.isEmpty { return Terminal.notes(["no stopped containers"]) }
-      try await project.delete(leaving, withAnonymousVolumes: volumes, client)
+      try await project.delete(leaving, isDown: !volumes, withAnonymousVolumes: volumes, client)
     }
   }
 }

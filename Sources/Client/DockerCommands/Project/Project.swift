@@ -107,12 +107,13 @@ struct Project: Sendable {
     for name in names { Terminal.note("✓ Service \(result): \(name)") }
   }
 
+  /// - Parameter isDown: whether the stack remembers the services' addresses and images for the next `up`.
   func delete(
-    _ services: [Warren_V1_Service], withAnonymousVolumes: Bool = false, _ client: WarrenClient
+    _ services: [Warren_V1_Service], isDown: Bool = false, withAnonymousVolumes: Bool = false, _ client: WarrenClient
   ) async throws {
     // First delete the services that are waiting to start, because deleting their dependencies would start them.
     for service in services.filter(\.waitsToStart) + services.filter({ !$0.waitsToStart }) {
-      _ = try await client.delete(service, options.callOptions)
+      _ = try await client.delete(service, isDown: isDown, options.callOptions)
     }
     for service in services {
       try await client.waitUntilGone(service, options)

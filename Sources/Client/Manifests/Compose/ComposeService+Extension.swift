@@ -13,8 +13,14 @@ extension ComposeService {
       throw DocumentError(standby.keyPlace, "a standby belongs to data; set it in x-warren of a volume or a mount")
     }
     let key = { (name: String) in name.replacing("-", with: "_") }
-    let known = Self.extensionFields.map { key($0.name) } + [ComposeBackup.key, ComposeUpdate.key]
+    let known = Self.extensionFields.map { key($0.name) } + [ComposeBackup.key, ComposeUpdate.key, "no_copy"]
     if let other = entries.first(where: { !known.contains(key($0.key)) }) { throw DocumentError.unknown(other, known) }
+    if let entry = entries.first(where: { key($0.key) == "no_copy" }) {
+      spec.uncopiedTargets = try entry.value.texts().map(\.normalisedPath)
+      if let other = spec.uncopiedTargets.first(where: { target in !volumes.contains { $0.mount.target == target } }) {
+        throw entry.value.error("the service mounts nothing at \(other); list targets of its volumes, such as /media")
+      }
+    }
     for field in Self.extensionFields {
       guard let entry = entries.first(where: { key($0.key) == key(field.name) }) else { continue }
       do {

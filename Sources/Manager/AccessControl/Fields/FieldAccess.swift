@@ -88,6 +88,7 @@ enum FieldAccess {
     DeployProgress: name succeeded done total verb steps setbacks
     DeployScope: names recreated no_start keep_templates skip_dependencies extra_volumes
     DeployWatch: rollouts jobs way_back lenient only_replicas skip_monitor
+    DownService: name since virtual_ip image digest
     Drill: destination restore_time start_time
     EndRunRequest: task remove
     Event: at kind action id name node_id message index caller stack services next_step
@@ -134,7 +135,7 @@ enum FieldAccess {
     HTTPSName: host port
     HealthCheck: exec http tcp grpc interval timeout retries start_period start_interval wait_for_first_success
     HealthTimings: interval timeout retries start_period start_interval
-    Image: reference digest size_bytes created_at node_id in_use recorded_at
+    Image: reference digest size_bytes created_at node_id in_use recorded_at is_local
     ImageChange: service image old_digest new_digest revision ports
     ImageCheck: service image state checked_at running_digest tag_digest new_since newer_tag newer_major_tag note
       problem tag_problem failing_since announced announced_at scheduled_at tried_digests failure tags_compared
@@ -216,7 +217,7 @@ enum FieldAccess {
     PullImageProgress: message done_bytes total_bytes image is_retry
     PullImageRequest: reference node_id for_services
     RaftServer: id address suffrage healthy last_contact lag reported_leader_id
-    RelativeMount: target origin file has_content use_local
+    RelativeMount: target origin file has_content use_local untracked
     ReplicatedMode: replicas
     ResolvedPath: service_name target volume subpath
     Resources: nano_cpus memory_bytes
@@ -239,25 +240,25 @@ enum FieldAccess {
     ServiceLogsRequest: service task follow tail since
     ServiceRevision: number task made_at
     ServiceSpec: name ~labels replicated global task update rollback starts_after starts_after_completion
-      starts_after_start schedule https http grpc backups standbys image_updates
+      starts_after_start schedule https http grpc backups standbys image_updates no_copy
     ServiceTally: running desired updated
     SignalTaskRequest: task signal
     SilenceAlertsRequest: target duration
     SilenceAlertsResponse: silence
     Stack: name meta members borrowed deploys deleting pruned_images failed_deploys disowned -sealed_files files_deploy
-      image_checks
+      image_checks down_services down_deploy data_places
     StackDeploy: stack number meta previous restores adopted changes images -services -networks -secrets volumes failed
       caller digests previous_digests checkpoint commit changed_keys
-    StackRollback: to from caller stopped
+    StackRollback: to from caller stopped keep replace
     StackUpdate: source stage services no_rehearsal caller changes backup_destination backup_time previous_deploy fault
-      ~last_lines serving start_time
+      ~last_lines serving start_time no_copy
     StandbyPolicy: node_id interval failover max_loss max_freeze bandwidth
     StandbyStatus: node_id state age reason policy volumes failover_obstacle auto_ready last_failover verification
       size_bytes
     StandbyVerification: verified_at ~differences difference_count
     StartRunRequest: service request_id declared overrides ports service_ports attach tty remove local_node_id
     StartRunResponse: task findings
-    StartUpdateRequest: stack services no_rehearsal deploy request_id
+    StartUpdateRequest: stack services no_rehearsal deploy request_id no_copy
     StartUpdateResponse: operation
     StreamEventsRequest: follow kinds since
     SupersededData: volume_name at data_time
@@ -267,7 +268,7 @@ enum FieldAccess {
     TCPProbe: port
     Task: id meta service_id service_name slot node_id revision spec desired_state status proven_at running_since
       crashes standby retired_at superseded_by image_digest rollback_image starts_after address volumes volume_note
-      hostname lingers paths awaits_verification next_image control run data_findings
+      hostname lingers paths awaits_verification next_image control run data_findings starts_after_healthy
     TaskHealth: state ready output last_lines
     TaskProcess: task_id pid parent_pid user age cpu_time resident_bytes command
     TaskRun: job scheduled_at attached remove timeout preferred_node_id

@@ -9,6 +9,8 @@ package struct RelativeMount: Sendable {
   package var hasContent = false
   /// Whether `--use-local` was given, so that the client's files replace the directory that the cluster has recorded.
   package var usesLocal = false
+  /// Whether the client has files there that are not in git. Those may be data, which a fresh checkout cannot have.
+  package var hasUntrackedFiles = false
 
   package init(
     target: String, origin: ClusterVolume.Origin, isFile: Bool = false, hasContent: Bool = false,

@@ -68,6 +68,7 @@ package struct RelativePaths {
           "\(use.text) is \(record.placeText), which its constraints exclude; nothing was changed; "
             + "change them, or deploy from an allowed node with --use-local \(use.origin.path)")
       }
+      try ProjectDirectory.requireEvidentData(of: use, in: record, at: subpath, specs: specs, plan, transaction.base)
       resolved += rewrite(use, as: record, subpath: subpath, in: &specs[use.service])
       for (other, _) in lookup.foreignRecords(of: use, in: transaction.view) where !other.overlaps(record) {
         let advice = other.isPath ? "mount it by its absolute path" : "mount that as an external volume"

@@ -184,7 +184,7 @@ struct NodeChanges {
       // Recompute the node's state, because a task that has ended no longer needs its secrets and networks.
       if new.status.state.isTerminal, changes[node] == nil { changes[node] = NodeChanges() }
       if let was, was.desiredState == new.desiredState, was.revision == new.revision, was.spec == new.spec,
-        was.isStandby == new.isStandby,
+        was.isStandby == new.isStandby, was.startsAfterHealthy == new.startsAfterHealthy,
         was.startsAfter == new.startsAfter, was.address == new.address, was.sealedVolumes == new.sealedVolumes,
         was.paths == new.paths, was.awaitsVerification == new.awaitsVerification, was.nextImage == new.nextImage,
         was.control == new.control

@@ -29,6 +29,9 @@ package struct ImageUses {
         }
       }
     }
+    for down in view.stacks.flatMap(\.downServices) {
+      add(ContainerSpec(image: down.image).image(pinnedTo: down.digest ?? ""), of: down.name)
+    }
     for (image, service) in named {
       for name in (try? ImageReference(image))?.storedNames ?? [] { users[name] = min(users[name] ?? service, service) }
     }

@@ -92,11 +92,15 @@ package enum AddressRules {
   }
 
   /// Returns nil while the cluster network is off, or if all virtual IPs are taken.
-  static func freeVirtualIP(for id: ServiceID, in view: StoreView) -> IPv4Address? {
+  static func freeVirtualIP(for id: ServiceID, preferring earlier: IPv4Address? = nil, in view: StoreView)
+    -> IPv4Address?
+  {
     guard let range = view.cluster?.range else { return nil }
-    return AddressAllocator.virtualIP(for: id, in: range) { address in
+    func isTaken(_ address: IPv4Address) -> Bool {
       view.service(withVirtualIP: address) != nil
         || view.nodes.contains { $0.description.underlay?.remoteHosts.contains(address) == true }
     }
+    if let earlier, range.virtualIPs.contains(earlier), !isTaken(earlier) { return earlier }
+    return AddressAllocator.virtualIP(for: id, in: range, isTaken: isTaken)
   }
 }

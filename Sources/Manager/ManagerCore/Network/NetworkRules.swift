@@ -7,7 +7,7 @@ package enum NetworkRules {
   package static func newService(id: ServiceID, spec: ServiceSpec, in view: StoreView) throws -> ClusterService {
     var service = ClusterService(id: id, spec: spec)
     service.spec.task = try PortAssignment.assigningPorts(of: spec.task, in: view)
-    service.virtualIP = AddressRules.freeVirtualIP(for: id, in: view)
+    service.virtualIP = AddressRules.freeVirtualIP(for: id, preferring: view.downService(spec)?.virtualIP, in: view)
     if service.virtualIP == nil, let range = view.cluster?.range {
       throw WarrenError(
         .resourceExhausted,

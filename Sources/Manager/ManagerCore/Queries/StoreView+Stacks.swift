@@ -38,6 +38,11 @@ extension StoreView {
 
   package func currentDeploy(of stack: ClusterStack) -> StackDeploy? { deploys(of: stack).last }
 
+  /// What the stack remembers of this service since `compose down` deleted it.
+  package func downService(_ spec: ServiceSpec) -> DownService? {
+    spec.stack.flatMap(stack)?.downServices.first { $0.name == spec.name }
+  }
+
   package func contains(_ object: ObjectName) -> Bool {
     switch object.kind {
     case .service: service(named: object.name) != nil

@@ -42,7 +42,8 @@ package enum SecretUsage {
   }
 
   package static func valuesOfDeploys(in view: StoreView) -> Set<SecretValue.ID> {
-    Set(view.stackDeploys.flatMap(\.secrets).map(\.currentValue))
+    let deploys = view.stackDeploys.filter { $0.number > view.stack($0.stack)?.downDeploy ?? 0 }
+    return Set(deploys.flatMap(\.secrets).map(\.currentValue))
   }
 
   /// The templates of other revisions whose tasks are still meant to run.

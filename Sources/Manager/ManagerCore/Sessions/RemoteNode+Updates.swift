@@ -11,10 +11,11 @@ extension RemoteNode {
 
   func moveTag(to reference: String) async throws { try await perform(.moveTag(reference)) { _ in } }
 
-  func cloneData(_ clones: [DataClone], maxFreeze: Duration) async throws {
+  func cloneData(_ clones: [DataClone], maxFreeze: Duration, yielding: [String]) async throws {
     var request = Warren_V1_DataClones()
     request.clones = clones.map(\.wire)
     request.maxFreeze = maxFreeze.wire
+    request.yielding = yielding
     try await perform(.cloneData(request)) { _ in }
   }
 

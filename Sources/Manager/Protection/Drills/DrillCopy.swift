@@ -118,7 +118,7 @@ package struct DrillCopy: Sendable {
     }
     return WarrenError(
       .resourceExhausted,
-      "the copy was stopped, because the disk of node \(full ?? "") is down to its reserve; see: warren df")
+      "the copy was stopped, because the disk of node \(full ?? "") has run low; see: warren df")
   }
 
   private func awaitFullDisk(on node: NodeID) async throws -> NodeID {

@@ -107,8 +107,12 @@ struct DrillPlan: Sendable {
   /// Plans a rehearsal, which runs on a copy of the live data.
   /// - Parameters:
   ///   - unfit: further services to leave out, by name, each with the reason.
+  ///   - uncopied: the volumes and paths that the command leaves out of the copy.
   ///   - view: the store as it would be after the change.
-  init(rehearsing stack: String, as name: String, without unfit: [String: String] = [:], in view: StoreView) throws {
+  init(
+    rehearsing stack: String, as name: String, without unfit: [String: String] = [:], uncopied: [String] = [],
+    in view: StoreView
+  ) throws {
     self.name = name
     self.view = view
     isRehearsal = true
@@ -122,7 +126,7 @@ struct DrillPlan: Sendable {
         ? record.hasData && written.contains(where: record.path.isWithin)
         : record.hasData && record.kind != .mount || record.hostPath != nil
     }
-    overlaid = BackupCoverage(view).optedOut
+    overlaid = Set(UncopiedData(ofStack: stack, naming: uncopied, in: view).reasons.keys)
     leftOut = unfit
     try add(originals, resolver)
   }

@@ -66,7 +66,7 @@ package struct DrillRunner: Sendable {
     }
     for volume in plan.volumes {
       guard let snapshot = volume.snapshot, let node = volume.record.nodeID else { continue }
-      var fetch = SnapshotFetch(snapshot, from: access, into: VolumeCopy(volume.record))
+      var fetch = SnapshotFetch(.backup(snapshot, access), into: VolumeCopy(volume.record))
       fetch.fileName = volume.fileName
       fetch.isScratch = true
       try await context.fetch(fetch, of: volume.source, to: node, from: listing, for: id) {

@@ -86,7 +86,8 @@ package struct BackupRestorer {
     var texts = files.prefix(SnapshotFetch.mostNamedFiles).map { "\(name): \($0.quoted) is missing or incomplete" }
     if files.count > texts.count {
       texts.append(
-        "\(name): more files are missing or incomplete; 'restic restore \(item.snapshot.shortID)' names them all")
+        "\(name): more files are missing or incomplete; 'restic restore \(item.snapshot?.shortID ?? "")' names them all"
+      )
     }
     return texts.map { item.record.finding(.fileUnreadable, $0) }
   }
@@ -126,24 +127,20 @@ package struct BackupRestorer {
     var volume = VolumeCopy(item.record)
     volume.dataID = location.dataID
     volume.path = item.record.hostPath ?? ""
-    if item.isInTrash {
-      var fetch = SnapshotFetch(item.snapshot, from: BackupAccess(repository: "", password: ""), into: volume)
-      fetch.isInTrash = true
-      return fetch
-    }
-    guard let destination = listing.destinations[item.snapshot.id] else {
-      throw WarrenError(.internalError, "snapshot \(item.snapshot.id) has no destination; try again")
+    guard let snapshot = item.snapshot else { return SnapshotFetch(.trash(item.source.id), into: volume) }
+    guard let destination = listing.destinations[snapshot.id] else {
+      throw WarrenError(.internalError, "snapshot \(snapshot.id) has no destination; try again")
     }
     // A damaged snapshot needs a newer node. Older ones need placeholders for the lost data in the repository itself.
-    let level: FeatureLevel = item.snapshot.isDamaged ? .operability : .resilience
+    let level: FeatureLevel = snapshot.isDamaged ? .operability : .resilience
     if request.isPartial, store.view.featureLevel(of: item.node) < level {
       throw WarrenError(.failedPrecondition, "node \(item.node) is too old for --partial; upgrade Warren there")
     }
-    var fetch = SnapshotFetch(item.snapshot, from: try sources.access(destination), into: volume)
+    var fetch = SnapshotFetch(.backup(snapshot, try sources.access(destination)), into: volume)
     // Lost data is restored without confirmation, so it must not overwrite newer files on a disk that survived.
     fetch.requiresEmptyPath = request.scope == .lost
     fetch.isPartial = request.isPartial
-    if !request.newName.isEmpty { fetch.fileName = item.snapshot.top }
+    if !request.newName.isEmpty { fetch.fileName = snapshot.top }
     // A failover may have moved this file into a volume after the snapshot was taken, so name the file explicitly.
     if item.record.labels[RelativePaths.fileLabel] != nil, let name = item.record.origin?.path.pathNames.last {
       fetch.fileName = name

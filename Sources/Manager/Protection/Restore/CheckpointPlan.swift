@@ -12,21 +12,23 @@ struct CheckpointPlan {
   /// The data that the stack writes but that is not copied, each with the reason.
   private(set) var uncovered: [(record: ClusterVolume, reason: String)] = []
 
-  /// The data that is copied despite `backup: false`, because a copied path contains it.
+  /// The data that is copied although it is left out, because a copied path contains it.
   private var enclosed: [ClusterVolume] = []
 
-  /// - Parameter planned: the store as it will be after the update.
-  init(ofStack stack: String, in view: StoreView, planned: StoreView? = nil) {
+  /// - Parameters:
+  ///   - names: the volumes and paths that the command leaves out.
+  ///   - planned: the store as it will be after the update.
+  init(ofStack stack: String, without names: [String] = [], in view: StoreView, planned: StoreView? = nil) {
     let mounted = [view, planned].compactMap(\.self).flatMap {
       $0.services(ofStack: stack).flatMap(MountResolver($0).data)
     }
     .filter(\.isWritten).map(\.record).distinct(by: \.id).sorted(on: \.backupName)
     let isKnown = { (record: ClusterVolume) in view.volume(record.id)?.hasData == true }
     let written = mounted.filter { (isKnown($0) || planned != nil && $0.isPath) && $0.options.type != "tmpfs" }
-    let optedOut = BackupCoverage(view).optedOut
+    let leftOut = UncopiedData(ofStack: stack, naming: names, in: planned ?? view).reasons
     let obstacle = { (record: ClusterVolume) -> String? in
       if !isKnown(record) { return "the stack has not written to it before" }
-      if optedOut.contains(record.id) { return "it has 'backup: false'" }
+      if let reason = leftOut[record.id] { return reason }
       if record.kind == .mount, record.hostPath == nil { return "it is a mount of type \(record.options.type)" }
       return view.isReady(record.nodeID) ? nil : "its node is not up"
     }
@@ -36,7 +38,7 @@ struct CheckpointPlan {
       let isWithinAnother = copied.contains {
         record.isInside($0) && (record.hostPath != $0.hostPath || $0.id < record.id)
       }
-      if isWithinAnother, optedOut.contains(record.id) { enclosed.append(record) }
+      if isWithinAnother, leftOut[record.id] != nil { enclosed.append(record) }
       if isWithinAnother { continue }
       if let reason = obstacle(record) { uncovered.append((record, reason)) } else { records.append(record) }
     }
@@ -46,7 +48,7 @@ struct CheckpointPlan {
   /// volumes.
   func clones() -> [DataClone] {
     records.map { record in
-      let name = ClusterVolume.Origin(project: "before-update", path: record.hostPath ?? record.name).name
+      let name = ClusterVolume.Origin(project: VolumeCopy.updateProject, path: record.hostPath ?? record.name).name
       return DataClone(of: record, as: VolumeCopy(dataID: VolumeID.random().rawValue, name: name), fileName: "")
     }
   }
@@ -56,7 +58,7 @@ struct CheckpointPlan {
       record.finding(.drillSkipped, "the copy for a rollback does not cover \(record.backupName), because \(reason)")
     }
     let extras = enclosed.map {
-      $0.finding(.drillSkipped, "\($0.backupName) has 'backup: false', but is copied with the path that contains it")
+      $0.finding(.drillSkipped, "\($0.backupName) is left out, but is copied with the path that contains it")
     }
     let low = Set(records.compactMap(\.nodeID)).sorted().filter { view.node($0)?.faults?.isDiskLow == true }
     return gaps + extras

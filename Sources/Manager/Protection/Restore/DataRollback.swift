@@ -23,33 +23,39 @@ package struct DataRollback: Sendable {
 
   private var store: ClusterStore { context.store }
 
-  /// - Throws: unless the whole checkpoint can be restored.
+  /// - Throws: unless all data that is to return can be restored.
   package func plan() async throws -> RestorePlan {
     let view = store.view
-    _ = try deploy(in: view)
+    let deploy = try deploy(in: view)
     guard let checkpoint = view.checkpoint(ofDeploy: request.to, ofStack: stack) else {
       throw refusal("no copy of its data is kept; see: warren stack history \(stack)")
     }
+    let choice = try RollbackChoice(request, from: checkpoint, ofStack: stack, in: view)
     var items: [RestorePlan.Item] = []
+    var staying: [String] = []
     for copy in checkpoint.copies {
-      let trash = try await context.operations(on: copy.node, needing: .operability).listTrash(withSizes: false)
-      guard trash.contains(where: { $0.dataID == copy.dataID }) else {
-        throw refusal(
-          "the trash of node \(copy.node) no longer has the copy of \(copy.volume); see: warren backup snapshots")
-      }
       guard let record = view.volumes.first(where: { $0.name == copy.volume && $0.nodeID == copy.node }) else {
         throw refusal(
           "\(copy.volume) is no longer on node \(copy.node); move it back, or get the copy as a volume of its own: "
             + "warren volume undelete \(copy.dataID)")
       }
-      var snapshot = BackupSnapshot(name: record.name, kind: .copy, cluster: "", time: checkpoint.takenAt)
-      snapshot.id = copy.dataID
-      snapshot.top = "data"
-      items.append(RestorePlan.Item(record: record, snapshot: snapshot, node: copy.node, isInTrash: true))
+      if let reason = choice.reasonToKeep(record) {
+        staying.append("\(record.pathOrName) stays as it is, because \(reason)")
+        continue
+      }
+      let trash = try await context.operations(on: copy.node, needing: .operability).listTrash(withSizes: false)
+      guard trash.contains(where: { $0.dataID == copy.dataID }) else {
+        throw refusal(
+          "the trash of node \(copy.node) no longer has the copy of \(copy.volume); see: warren backup snapshots")
+      }
+      let source = RestorePlan.Source.copy(dataID: copy.dataID, takenAt: checkpoint.takenAt)
+      items.append(RestorePlan.Item(record: record, source: source, node: copy.node))
     }
+    if items.isEmpty { throw refusal("no data would return; \(staying.joined(separator: "; "))") }
     let warnings =
-      checkpoint.uncovered.map { "\($0) has no copy, and stays as it is" } + libraries(within: items, in: view)
-      + sharers(of: items, in: view)
+      staying + checkpoint.uncovered.map { "\($0) has no copy, and stays as it is" }
+      + choice.libraries(within: items.map(\.record)) + sharers(of: items, in: view) + deploy.remarks.map(\.text)
+      + deploy.undeclaredServices(in: view).map { "service \($0.spec.name) is deleted; deploy \(request.to) lacks it" }
     return RestorePlan(
       items: items, warnings: warnings.map { Finding(.dataLeftBehind, ObjectName(.volume, ""), text: $0) })
   }
@@ -83,7 +89,10 @@ package struct DataRollback: Sendable {
     in transaction: inout StoreTransaction
   ) throws {
     let now = store.now()
-    let used = transaction.view.checkpoint(ofDeploy: request.to, ofStack: stack)
+    // The copy of a path that stays is not used up, and remains in the trash.
+    let used = transaction.view.checkpoint(ofDeploy: request.to, ofStack: stack)?.copies.filter { copy in
+      plan.items.contains { $0.source.id == copy.dataID }
+    }
     // The outgoing deploy may write data that this rollback does not replace, and that therefore gets no copy.
     let outgoing = CheckpointPlan(ofStack: stack, in: transaction.view)
     let uncovered = (outgoing.records + outgoing.uncovered.map(\.record)).filter { record in
@@ -102,7 +111,7 @@ package struct DataRollback: Sendable {
       DataCheckpoint(at: now, copies: replaced, uncovered: uncovered.map(\.backupName)), ofDeploy: request.from,
       ofStack: stack, in: &transaction)
     var operation = try transaction.view.findOperation(id.rawValue)
-    operation.garbage = (used?.copies ?? []) + operation.garbage
+    operation.garbage = (used ?? []) + operation.garbage
     operation.findings += outcome.findings.filter { $0.kind == .kept || $0.severity == .warning }
     try Self.startStack(after: &operation, now: now, in: &transaction)
     try transaction.put(operation)
@@ -138,14 +147,6 @@ package struct DataRollback: Sendable {
       service.rollout?.isPausedByFailure = false
       try transaction.put(service)
       try VolumeRecords.stop(transaction.view.wantedTasks(of: service), now: now, in: &transaction)
-    }
-  }
-
-  private func libraries(within items: [RestorePlan.Item], in view: StoreView) -> [String] {
-    BackupCoverage(view).optedOut.compactMap(view.volume).sorted(on: \.backupName).compactMap { library in
-      items.first { library.isInside($0.record) }.map {
-        "\(library.backupName) has 'backup: false', but returns with \($0.record.backupName), which contains it"
-      }
     }
   }
 

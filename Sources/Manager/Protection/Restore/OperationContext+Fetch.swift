@@ -13,9 +13,9 @@ extension OperationContext {
   ) async throws -> [String] {
     let step = "fetching \(name)"
     activity.report(CopyProgress(step), of: id)
-    let destination = listing.destinations[fetch.snapshot.id]
+    let destination = listing.destinations[fetch.source.id]
     func noteDamage(_ text: String) async throws {
-      guard let destination, !fetch.snapshot.isDamaged else { return }
+      guard let destination, case .backup(let snapshot, _) = fetch.source, !snapshot.isDamaged else { return }
       try await update { try BackupChecks.noteDamage(text, at: destination.id, now: store.now(), in: &$0) }
     }
     var unreadable: [String] = []
@@ -28,7 +28,7 @@ extension OperationContext {
       guard let destination else { throw error }
       throw WarrenError(.dataLoss, "\(error.message); \(advice(destination))")
     }
-    if !unreadable.isEmpty { try await noteDamage("snapshot \(fetch.snapshot.shortID) of \(name) lacks files") }
+    if !unreadable.isEmpty { try await noteDamage("snapshot \(fetch.source.id.prefix(8)) of \(name) lacks files") }
     return unreadable
   }
 

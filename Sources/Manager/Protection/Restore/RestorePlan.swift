@@ -9,14 +9,30 @@ package struct RestorePlan: Sendable {
   struct Item: Sendable {
     /// The record before the restore. For a deleted or new volume, this record is not in the store yet.
     var record: ClusterVolume
-    let snapshot: BackupSnapshot
+    let source: Source
     let node: NodeID
-    /// Whether the data comes from a directory in the node's trash. See `SnapshotFetch.isInTrash`.
-    var isInTrash = false
+
+    var snapshot: BackupSnapshot? { if case .backup(let snapshot) = source { snapshot } else { nil } }
 
     var text: String {
-      "\(record.hostPath ?? "volume \(record.name)") on node \(node), as of \(snapshot.timeText)"
-        + (isInTrash ? "" : " (snapshot \(snapshot.shortID))")
+      let place = "\(record.hostPath ?? "volume \(record.name)") on node \(node)"
+      return switch source {
+      case .backup(let snapshot): "\(place), as of \(snapshot.timeText) (snapshot \(snapshot.shortID))"
+      case .copy(_, let time): "\(place), as of \(time.inWholeSeconds)"
+      }
+    }
+  }
+
+  enum Source: Sendable {
+    case backup(BackupSnapshot)
+    /// A copy in the node's trash, which an update or a rollback has made.
+    case copy(dataID: String, takenAt: Timestamp)
+
+    var id: String {
+      switch self {
+      case .backup(let snapshot): snapshot.id
+      case .copy(let id, _): id
+      }
     }
   }
 
@@ -74,7 +90,10 @@ package struct RestorePlan: Sendable {
   }
 
   private func requireNewest(in view: StoreView, unread error: WarrenError) throws(WarrenError) {
-    for item in items where view.lastBackup(of: item.record.id) ?? .epoch > item.snapshot.time + .seconds(1) {
+    for item in items {
+      guard let time = item.snapshot?.time, view.lastBackup(of: item.record.id) ?? .epoch > time + .seconds(1) else {
+        continue
+      }
       throw WarrenError(
         .failedPrecondition,
         "the newest backup of \(item.record.name) is out of reach; \(error.message); "
@@ -108,7 +127,7 @@ package struct RestorePlan: Sendable {
       let record = ClusterVolume(id: .random(), name: request.newName)
       let home = records.first?.nodeID ?? snapshot.node
       let node = try placement.node(for: [record], from: home, confirmed: request.choices[snapshot.id])
-      items = [Item(record: record, snapshot: snapshot, node: node)]
+      items = [Item(record: record, source: .backup(snapshot), node: node)]
       return
     }
     let usable = records.filter { Self.obstacle(to: $0, chosen[$0.id]) == nil }
@@ -130,13 +149,15 @@ package struct RestorePlan: Sendable {
       let confirmed = group.first.flatMap { chosen[$0.id] }.flatMap { request.choices[$0.id] }
       let node = try placement.node(for: group, from: home, confirmed: confirmed)
       stranded += try placement.stranded(by: group, on: node).map(\.id)
-      items += group.compactMap { record in chosen[record.id].map { Item(record: record, snapshot: $0, node: node) } }
+      items += group.compactMap { record in
+        chosen[record.id].map { Item(record: record, source: .backup($0), node: node) }
+      }
     }
     items.sort { $0.record.backupName < $1.record.backupName }
     warnings += items.flatMap { doubts(about: $0, choice, graph, in: view) }
   }
 
-  package var choices: [String: NodeID] { items.reduce(into: [:]) { $0[$1.snapshot.id] = $1.node } }
+  package var choices: [String: NodeID] { items.reduce(into: [:]) { $0[$1.source.id] = $1.node } }
 
   /// Describes the plan: an `updated` finding per replaced item, a `created` finding per other item, and the warnings.
   package var findings: [Finding] {
@@ -173,18 +194,19 @@ package struct RestorePlan: Sendable {
   }
 
   private func doubts(about item: Item, _ choice: SnapshotChoice, _ graph: DataGraph, in view: StoreView) -> [Finding] {
+    guard let snapshot = item.snapshot else { return [] }
     let record = item.record
-    var texts = choice.alternatives(to: item.snapshot, of: record)
-    if !view.hasMade(item.snapshot) { texts.append("the snapshot of \(record.name) was made by another cluster") }
-    if item.snapshot.isRewritten {
+    var texts = choice.alternatives(to: snapshot, of: record)
+    if !view.hasMade(snapshot) { texts.append("the snapshot of \(record.name) was made by another cluster") }
+    if snapshot.isRewritten {
       texts.append("restic has rewritten the snapshot of \(record.name); check its files")
     }
-    if item.snapshot.isEmpty { texts.append("the snapshot of \(record.name) is empty; --at chooses an earlier one") }
+    if snapshot.isEmpty { texts.append("the snapshot of \(record.name) is empty; --at chooses an earlier one") }
     let tied = Set(graph.sameMoment(as: [record]).records.map(\.id))
     let later = items.first {
-      tied.contains($0.record.id) && $0.snapshot.kind == .copy && $0.snapshot.time > item.snapshot.time
+      tied.contains($0.record.id) && $0.snapshot?.kind == .copy && $0.snapshot?.time ?? .epoch > snapshot.time
     }
-    if let later, item.snapshot.kind == .copy, later.snapshot.moment != item.snapshot.moment {
+    if let later, snapshot.kind == .copy, later.snapshot?.moment != snapshot.moment {
       texts.append("\(record.name) has no snapshot of the same moment as \(later.record.name)")
     }
     if let old = record.nodeID, old != item.node, record.hold == nil, !view.isReady(old) || record.hostPath != nil {

@@ -79,9 +79,10 @@ extension OperationContext {
     }
     try await advance(id) { $0.copies = locations }
     let maxFreeze = store.view.backupDestinations.map(\.maxFreeze).max() ?? Self.defaultFreeze
+    let yielding = CheckpointCopies(ofStack: try store.view.findOperation(id.rawValue).subject, self).yielding
     for case (let node?, let clones) in Dictionary(grouping: clones, by: \.source.nodeID) {
       activity.report(CopyProgress("copying the data on node \(node)"), of: id)
-      try await operations(on: node, needing: level).cloneData(clones, maxFreeze: maxFreeze)
+      try await operations(on: node, needing: level).cloneData(clones, maxFreeze: maxFreeze, yielding: yielding)
     }
     return locations
   }

@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import DataRules
 import ManagerCore
 import Stacks
 
@@ -19,6 +20,11 @@ package enum StackUpdates {
     }
     var update = update
     update.caller = transaction.caller
+    if !update.uncopied.isEmpty, update.stage == .preparing {
+      try view.require(.independence)
+      let mounted = view.services(ofStack: stack).flatMap(MountResolver(view).data).map(\.record)
+      try UncopiedData.require(update.uncopied, among: mounted, ofStack: stack)
+    }
     if update.source == .tags {
       try view.findStack(stack).requireDeployable()
       update.services = try view.findServices(update.services, ofStack: stack).map(\.spec.name)

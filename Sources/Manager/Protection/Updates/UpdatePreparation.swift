@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterStore
 import DataRules
 import ManagerCore
+import OCI
 import Stacks
 
 /// Performs the steps before an update's deploy: resolving tags, pulling images, backing up, rehearsing, and copying
@@ -84,8 +85,7 @@ struct UpdatePreparation: Sendable {
     var changes: [StackUpdate.Change] = []
     var findings: [Finding] = []
     for (service, check) in zip(results.map(\.service), checks) {
-      guard check.problem.isEmpty else { throw Self.refusal("\(check.image) could not be checked", check.problem) }
-      guard check.state == .outdated else { continue }
+      guard check.state == .outdated, check.problem.isEmpty else { continue }
       guard let obstacle = StackUpdates.obstacle(to: service, in: store.view) else {
         changes.append(StackUpdate.Change(check))
         continue
@@ -93,6 +93,7 @@ struct UpdatePreparation: Sendable {
       let text = "\(check.service) keeps its outdated image, because \(obstacle)"
       findings.append(Finding(.kept, ObjectName(.service, check.service), text: text))
     }
+    findings += try keeping(unchecked: checks.filter { !$0.problem.isEmpty }, beside: changes)
     if changes.isEmpty, let kept = findings.first { throw Self.refusal(kept.text, "see: warren stack ps \(stack)") }
     for check in checks where changes.isEmpty && !check.note.isEmpty {
       let text = "the image of \(check.service) was not checked: \(check.note)"
@@ -101,6 +102,29 @@ struct UpdatePreparation: Sendable {
     try await context.advance(id) {
       $0.update?.changes = changes
       $0.findings = findings
+    }
+  }
+
+  /// Reports the services whose images could not be checked, and which therefore keep them.
+  /// - Throws: if nothing else is to be updated, or if a change may need a new image of one of them.
+  private func keeping(unchecked: [ImageCheck], beside changes: [StackUpdate.Change]) throws -> [Finding] {
+    func repository(_ image: String) -> String? { try? ImageReference(image).name }
+    for check in unchecked {
+      let what = "\(check.image) could not be checked"
+      if changes.isEmpty { throw Self.refusal(what, check.problem) }
+      // A migration, or another tag of the same program, belongs to the same release.
+      let dependant = changes.first { change in
+        repository(change.image) == repository(check.image)
+          || store.view.service(named: change.service)?.spec.startsAfterCompletion.contains(check.service) == true
+      }
+      guard let dependant else { continue }
+      throw Self.refusal(
+        "\(what) (\(check.problem.withoutFullStop)), and \(dependant.service) may need its new image",
+        "to update without it, run: warren stack update \(stack) \(changes.map(\.service).joined(separator: " "))")
+    }
+    return unchecked.map { check in
+      let text = "\(check.service) keeps its image, because \(check.image) could not be checked: \(check.problem)"
+      return Finding(.kept, ObjectName(.service, check.service), text: text)
     }
   }
 
@@ -118,7 +142,9 @@ struct UpdatePreparation: Sendable {
       let ports = try await noteLivePorts(changing: basis, to: view)
       if let plan { try await rehearse(plan, changing: basis, to: planned, ports: ports) }
       checkpoint = try await takeCheckpoint(
-        CheckpointPlan(ofStack: stack, in: store.view, planned: try update.source == .file ? view : nil))
+        CheckpointPlan(
+          ofStack: stack, without: try update.uncopied, in: store.view, planned: try update.source == .file ? view : nil
+        ))
     }
     try await context.update { [checkpoint] transaction in
       try StackUpdates.requireUnchanged(stack, since: basis, in: &transaction)
@@ -134,7 +160,8 @@ struct UpdatePreparation: Sendable {
   private func planRehearsal(
     of planned: () throws -> StoreView, without unfit: [String: String]
   ) async throws -> DrillPlan {
-    let plan = try DrillPlan(rehearsing: stack, as: Drill.stack(of: id), without: unfit, in: try planned())
+    let plan = try DrillPlan(
+      rehearsing: stack, as: Drill.stack(of: id), without: unfit, uncopied: try update.uncopied, in: try planned())
     let update = try update
     guard let blocked = update.changes.first(where: { plan.leftOut[$0.service] != nil }) else { return plan }
     let reason = "\(blocked.service) cannot be rehearsed, because \(plan.leftOut[blocked.service] ?? "")"
@@ -230,7 +257,10 @@ struct UpdatePreparation: Sendable {
     var plan = first
     var unfit: [String: String] = [:]
     while true {
-      let control = try DrillPlan(rehearsing: stack, as: Drill.stack(of: id), without: unfit, in: basis)
+      // The changed file may be the first to leave a library out, and the copy of the unchanged stack must fit too.
+      let uncopied = plan.volumes.filter(\.isOverlay).compactMap(\.original?.pathOrName)
+      let control = try DrillPlan(
+        rehearsing: stack, as: Drill.stack(of: id), without: unfit, uncopied: uncopied, in: basis)
       switch try await orSuggestingNoRehearsal({ try await rehearsal.run(plan, control: control) }) {
       case .passed(let startTime, let findings):
         return try await context.advance(id) {
@@ -273,11 +303,13 @@ struct UpdatePreparation: Sendable {
     } catch let error as WarrenError where error.code != .unavailable {
       let reason = "no copy of the data was kept for a rollback, because \(error.message)"
       let isUpgraded = store.view.nodes.allSatisfy { $0.description.featureLevel >= .operability }
-      if try update.rehearses, isUpgraded { throw Self.refusal(reason, try skipAdvice) }
+      let advice = UncopiedData.advice(after: error, in: try update, ofStack: stack, in: store.view)
+      if try update.rehearses, isUpgraded { throw Self.refusal(reason, try advice ?? skipAdvice) }
       try await context.update { transaction in
         try Operations.abandonAttempt(of: id, in: &transaction)
         try transaction.advance(id) {
-          $0.findings.append(Finding(.drillSkipped, ObjectName(.volume, ""), text: reason))
+          $0.findings.append(
+            Finding(.drillSkipped, ObjectName(.volume, ""), text: reason + (advice.map { "; \($0)" } ?? "")))
         }
       }
       try await context.collectGarbage(of: id)
@@ -287,7 +319,9 @@ struct UpdatePreparation: Sendable {
 
   private func orSuggestingNoRehearsal<Value>(_ body: () async throws -> Value) async throws -> Value {
     do { return try await body() } catch let error as WarrenError where error.code != .unavailable {
-      throw Self.refusal(error.message, try skipAdvice)
+      throw Self.refusal(
+        error.message,
+        try UncopiedData.advice(after: error, in: try update, ofStack: stack, in: store.view) ?? skipAdvice)
     }
   }
 

@@ -11,6 +11,9 @@ package enum ServiceCreation {
   ) throws -> ClusterService {
     if let other = transaction.view.service(named: spec.name) { throw other.nameIsTaken }
     var service = try NetworkRules.newService(id: id, spec: spec, in: transaction.view)
+    if let down = transaction.view.downService(spec), down.image == spec.task.container.image {
+      service.imageDigests[service.revision] = down.digest
+    }
     try NetworkRules.bindNetworks(of: service.spec.task, service: id, in: &transaction)
     service.spec.task = try SecretRules.bindSecrets(of: service.spec.task, in: &transaction)
     try transaction.put(service)

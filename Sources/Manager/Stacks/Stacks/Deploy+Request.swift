@@ -84,6 +84,7 @@ extension RelativeMount {
     }
     self.init(target: wire.target, origin: origin)
     isFile = wire.file
+    hasUntrackedFiles = wire.untracked
     hasContent = wire.hasContent_p
     usesLocal = wire.useLocal
   }

@@ -86,6 +86,15 @@ extension Deploy {
       let name = ObjectName(current.kind, current.name)
       return remarks.append(Finding(.kept, name, text: "\(name) is external now, and keeps its current value"))
     }
+    if target.number <= view.stack(target.stack)?.downDeploy ?? 0 {
+      let name = ObjectName(earlier.kind, earlier.name)
+      guard let current else {
+        throw Self.refusal(target, "'down' has deleted \(name); create it with 'warren compose up -d', and try again")
+      }
+      resources.restoredSecrets.append(current)
+      return remarks.append(
+        Finding(.kept, name, text: "\(name) keeps today's value, because 'down' deleted the earlier one"))
+    }
     guard let value = view.secretValue(earlier.currentValue) else {
       throw Self.refusal(
         target, "\(earlier.kind.noun) \(earlier.name) has been deleted with its values; deploy its files again")

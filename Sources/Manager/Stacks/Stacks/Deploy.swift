@@ -69,7 +69,7 @@ package struct Deploy: Sendable {
   /// other deploy waits for its jobs and follows its update strategy.
   var rolloutKind = Rollout.Kind.update
   /// Findings made before the deploy is applied, such as what a rollback leaves unchanged.
-  var remarks: [Finding] = []
+  package internal(set) var remarks: [Finding] = []
   /// The node that runs on the client's machine, if any.
   var localNode: NodeID?
   /// Whether the client is version 0.2.0, and so has resolved its relative paths itself.
@@ -145,6 +145,9 @@ package struct Deploy: Sendable {
     let changedSecrets = outcome.findings.filter { $0.kind == .updated }.map(\.object)
     let undeclared = undeclaredServices(in: transaction.view)
     for service in undeclared { outcome.findings.append(try retire(service, in: &transaction)) }
+    try DownServices.forget(ofStack: stack, in: &transaction) { [known = knownServices] in
+      !known.contains($0.name.lowercased())
+    }
     let before = transaction.view
     outcome.services = try services.map { try apply($0, to: &transaction, now: context.now) }
     for id in outcome.services where intent != nil {
@@ -184,9 +187,12 @@ package struct Deploy: Sendable {
     return outcome
   }
 
-  private func undeclaredServices(in view: StoreView) -> [ClusterService] {
+  /// The lower-case names of the services that the files have.
+  private var knownServices: Set<String> { ignoredServices.union(services.map { $0.spec.name.lowercased() }) }
+
+  package func undeclaredServices(in view: StoreView) -> [ClusterService] {
     guard let stack else { return [] }
-    let known = ignoredServices.union(services.map { $0.spec.name.lowercased() })
+    let known = knownServices
     return view.services(ofStack: stack).filter { !$0.deleting && !known.contains($0.spec.name.lowercased()) }
   }
 
@@ -209,11 +215,12 @@ package struct Deploy: Sendable {
           .conflict, "service \(name) was deleted by someone else; read again what there is, and repeat the change")
       }
       var created = try ServiceCreation.createService(id: declared.newID, spec: declared.spec, in: &transaction)
+      if let digest = declared.digest { created.imageDigests[created.revision] = digest }
       if stack != nil, !declared.starts {
         created.waitsToStart = true
         created.request(.stop)
-        try transaction.put(created)
       }
+      try transaction.put(created)
       return created.id
     }
     if declared.version == 0 {

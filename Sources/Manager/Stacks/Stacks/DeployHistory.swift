@@ -12,6 +12,7 @@ package enum DeployHistory {
     let view = transaction.view
     var stack = view.stack(name) ?? ClusterStack(name: name)
     let last = view.currentDeploy(of: stack)
+    let wasDown = !stack.downServices.isEmpty
     let services = StackRecords.updateMembers(of: &stack, in: view).filter {
       ids.contains($0.id) || last?.images[$0.spec.name] != nil
     }
@@ -19,11 +20,14 @@ package enum DeployHistory {
       stack.prunedImages[service.spec.task.container.image] = service.imageDigests[service.revision]
     }
     var deploy = snapshot(of: services, as: (last?.number ?? 0) + 1, of: stack, in: view)
+    if let last { deploy.keep(stack.downServices.map(\.name), from: last) }
     deploy.restores = restores
     deploy.caller = transaction.caller
     deploy.commit = commit.clipped(toBytes: 80)
     // Read the last deploy from `base`, because this transaction may have rewritten that deploy's relative paths.
-    let recorded = last.flatMap { transaction.base.stackDeploys[$0.id] } ?? last
+    var recorded = last.flatMap { transaction.base.stackDeploys[$0.id] } ?? last
+    // `down` has deleted the secrets, so those of the next `up` are no change.
+    if recorded?.number == stack.downDeploy { recorded?.secrets = deploy.secrets }
     let hasLastFailed = last.map { hasFailed($0, of: stack, in: transaction.base) } ?? false
     if let recorded, !hasLastFailed { deploy.previousDigests = runningDigests(of: recorded, in: transaction.base) }
     deploy.changes = deploy.differences(from: recorded ?? StackDeploy(stack: name, number: 0))
@@ -36,6 +40,12 @@ package enum DeployHistory {
       let candidates = restores == nil ? stack.deploys : Array(stack.deploys.suffix(1))
       deploy.previous = candidates.last { !stack.failedDeploys.contains($0) }
       try append(deploy, to: &stack, in: &transaction)
+    } else if var last, wasDown, stack.downServices.isEmpty {
+      // The last deploy runs again, with new values of its secrets.
+      last.secrets = deploy.secrets
+      try transaction.put(last)
+      stack.downDeploy = min(stack.downDeploy, last.number - 1)
+      stack.failedDeploys.removeAll { $0 == last.number }
     }
     // Write the stack even if it is unchanged, so that a concurrent deletion conflicts with this deploy.
     if !stack.members.isEmpty { try transaction.put(stack) }
@@ -59,6 +69,28 @@ package enum DeployHistory {
     try transaction.put(stack)
   }
 
+  /// Stores what only the running services can tell about the current deploy, before they are deleted. The caller stores
+  /// the stack.
+  static func settleCurrentDeploy(of stack: inout ClusterStack, in transaction: inout StoreTransaction) throws {
+    guard let old = transaction.view.currentDeploy(of: stack) else { return }
+    guard !hasFailed(old, of: stack, in: transaction.view) else {
+      if !stack.failedDeploys.contains(old.number) { stack.failedDeploys.append(old.number) }
+      return
+    }
+    var deploy = old
+    deploy.digests.merge(runningDigests(of: old, in: transaction.view)) { $1 }
+    if deploy != old { try transaction.put(deploy) }
+  }
+
+  /// Keeps the deploys, and removes the secret values that only they needed.
+  static func dropSecretValues(of stack: inout ClusterStack, in transaction: inout StoreTransaction) throws {
+    guard let last = stack.deploys.last, stack.downDeploy != last else { return }
+    stack.downDeploy = last
+    try transaction.put(stack)
+    let values = transaction.view.deploys(of: stack).flatMap(\.secrets).map(\.currentValue)
+    try SecretRules.removeUnusedValues(among: values, in: &transaction)
+  }
+
   /// Sets a deploy's checkpoint, unless that deploy is no longer kept.
   package static func setCheckpoint(
     _ checkpoint: DataCheckpoint?, ofDeploy number: UInt64, ofStack name: String, in transaction: inout StoreTransaction
@@ -78,8 +110,10 @@ package enum DeployHistory {
     of ids: [ServiceID], inStack name: String, before: StoreView, in transaction: inout StoreTransaction
   ) throws {
     for var service in ids.compactMap(transaction.view.service) where before.service(service.id) == nil {
-      service.imageDigests[service.revision] =
-        transaction.view.stack(name)?.prunedImages[service.spec.task.container.image]
+      guard let digest = transaction.view.stack(name)?.prunedImages[service.spec.task.container.image],
+        service.imageDigest == nil
+      else { continue }
+      service.imageDigests[service.revision] = digest
       try transaction.put(service)
     }
   }
@@ -102,6 +136,7 @@ package enum DeployHistory {
     for deploy in dropped { try transaction.remove(deploy) }
     stack.deploys.removeAll(where: numbers.contains)
     stack.failedDeploys.removeAll(where: numbers.contains)
+    if stack.deploys.isEmpty { stack.downDeploy = 0 }
     let images = Set(transaction.view.deploys(of: stack).flatMap(\.images.values))
     stack.prunedImages = stack.prunedImages.filter { images.contains($0.key) }
     try SecretRules.removeUnusedValues(among: dropped.flatMap(\.secrets).map(\.currentValue), in: &transaction)
@@ -156,6 +191,18 @@ package enum DeployHistory {
 }
 
 extension StackDeploy {
+  /// Adds the services that are down as the last deploy had them, so that a partial `up` does not count as removing them.
+  fileprivate mutating func keep(_ names: [String], from last: StackDeploy) {
+    let kept = names.filter { images[$0] == nil && last.images[$0] != nil }
+    if kept.isEmpty { return }
+    for name in kept {
+      images[name] = last.images[name]
+      digests[name] = last.digests[name]
+    }
+    if !services.isEmpty { services += last.services.filter { kept.contains($0.name) } }
+    networks = (networks + last.networks).distinct(by: \.name)
+  }
+
   /// Whether this is the template that the deploy gave the service.
   fileprivate func has(_ template: TaskSpec, for service: ClusterService) -> Bool {
     let hasOtherValue = template.container.secretReferences.contains { _, reference in

@@ -31,7 +31,8 @@ struct DeployIntent: Sendable {
         service.spec.task = old.spec.task
         service.relativeMounts = []
       } else {
-        deploy.remarks += try adapt(&service.spec, replacing: old?.spec, in: view)
+        deploy.remarks += try adapt(
+          &service.spec, replacing: old?.spec ?? Self.spec(ofDown: service.spec, in: view), in: view)
         changing.append(service.spec.task)
       }
       deploy.services[index] = service
@@ -54,6 +55,12 @@ struct DeployIntent: Sendable {
     }
   }
 
+  /// The spec that the service had when `compose down` deleted it.
+  private static func spec(ofDown service: ServiceSpec, in view: StoreView) -> ServiceSpec? {
+    guard view.downService(service) != nil, let stack = service.stack.flatMap(view.stack) else { return nil }
+    return view.currentDeploy(of: stack)?.services.first { $0.name == service.name }
+  }
+
   private func adapt(
     _ spec: inout ServiceSpec, replacing old: ServiceSpec?, in view: StoreView
   ) throws(WarrenError) -> [Finding] {
@@ -72,6 +79,9 @@ struct DeployIntent: Sendable {
         let text = "service \(name) has build and no image; deploy with --build, or name an image"
         guard isDryRun else { throw WarrenError(.invalidArgument, text) }
         warn(.notBuilt, text)
+      } else if !declared.buildRepository.isEmpty, !wire.builds, BuildName(old?.task.container.image ?? "") != nil {
+        let text = "service \(name) has no build for \(spec.task.container.image), so that image is pulled"
+        warn(.buildReplaced, "\(text); to build it, deploy with --build")
       }
       if isStack, !declared.statesPullPolicy { setPullPolicy(of: &spec.task.container, replacing: old?.task.container) }
     }

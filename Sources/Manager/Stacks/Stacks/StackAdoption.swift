@@ -4,6 +4,7 @@ package import ManagerCore
 
 /// The leader loop that updates each `ClusterStack` to list the objects that carry its stack label. Release 0.2.0 had
 /// only the labels, so the loop also creates the missing `ClusterStack`s once every manager can store them.
+/// It also forgets the services that have been down for `DownService.period`.
 package enum StackAdoption {
   package static func run(in loops: LoopContext) async {
     await LeaderLoop("sync-stacks", in: loops).run(wakingOn: .matching(\.concernsStacks)) {
@@ -14,13 +15,18 @@ package enum StackAdoption {
   /// Syncs each outdated stack in its own transaction, since a sync may write a whole deploy. Continues after an error.
   private static func syncAll(in loops: LoopContext) async throws -> LeaderLoop.Next {
     var failure: WarrenError?
+    let now = loops.store.now()
+    let isExpired = { @Sendable (down: DownService) in now - down.since >= DownService.period }
+    for name in loops.store.view.stacks.filter({ $0.downServices.contains(where: isExpired) }).map(\.name) {
+      try await loops.store.update(in: loops.term) { try DownServices.forget(ofStack: name, in: &$0, where: isExpired) }
+    }
     for name in outdatedStacks(in: loops.store.view) where !Task.isCancelled {
       do { try await loops.store.update(in: loops.term) { try StackRecords.syncStack(name, in: &$0) } } catch {
         failure = WarrenError(.unavailable, "stack \(name) could not be stored: \(error)")
       }
     }
     if let failure { throw failure }
-    return .done
+    return loops.store.view.stacks.allSatisfy(\.downServices.isEmpty) ? .done : .tick(every: .seconds(3600))
   }
 
   /// The names of the stacks whose stored `ClusterStack` would be changed by `syncStack`.

@@ -5,12 +5,16 @@ package import ManagerCore
 
 /// Starts, runs and ends the deletions and prunes of stacks. `StackCleanup` decides their steps.
 package enum StackOperations {
-  /// - Parameter volumes: how to dispose of the stack's volumes; nil keeps them.
+  /// - Parameters:
+  ///   - volumes: how to dispose of the stack's volumes; nil keeps them.
+  ///   - downAt: the time of a `compose down`, after which the stack remembers its services. Nil forgets them.
   /// - Returns: the id of the new deletion, or of the one that is already under way.
   package static func startDeletion(
-    of name: String, volumes: ClusterVolume.Disposal? = nil, in transaction: inout StoreTransaction
+    of name: String, volumes: ClusterVolume.Disposal? = nil, downAt: Timestamp? = nil,
+    in transaction: inout StoreTransaction
   ) throws -> OperationID {
     try transaction.view.require(.operations)
+    let isDown = downAt != nil && volumes == nil
     if var running = transaction.view.unfinishedOperation(.deleteStack, of: name) {
       if volumes != nil, case .deleteStack(let services, nil, _) = running.work {
         // The running deletion may already have passed the step for volumes, so restart it from the first step.
@@ -18,9 +22,15 @@ package enum StackOperations {
         running.findings.removeAll { $0.object.kind == .volume }
         try transaction.put(running)
       }
+      if !isDown { try DownServices.forget(ofStack: name, in: &transaction) { _ in true } }
       return running.id
     }
     try StackRecords.syncStack(name, in: &transaction)
+    if let downAt, isDown {
+      try DownServices.remember(transaction.view.services(ofStack: name), now: downAt, in: &transaction)
+    } else {
+      try DownServices.forget(ofStack: name, in: &transaction) { _ in true }
+    }
     var stack = try transaction.view.findStack(name)
     if name == IngressProxy.stack { try IngressRules.setIngress(nil, in: &transaction) }
     stack.deleting = true

@@ -14,8 +14,13 @@ package enum StackRecords {
     var stack = stored ?? ClusterStack(name: name)
     let services = updateMembers(of: &stack, to: members, in: transaction.view)
     if stack.members.isEmpty || stack.deleting {
-      try DeployHistory.dropDeploys(stack.deploys, of: &stack, in: &transaction)
+      if stack.downServices.isEmpty {
+        try DeployHistory.dropDeploys(stack.deploys, of: &stack, in: &transaction)
+      } else if stack.deleting {
+        try DeployHistory.dropSecretValues(of: &stack, in: &transaction)
+      }
       stack.filesDeploy = 0
+      stack.sealedFiles = []
     } else if stack.deploys.isEmpty, !services.isEmpty {
       var deploy = DeployHistory.snapshot(of: services, as: 1, of: stack, in: transaction.view)
       deploy.isAdopted = true
@@ -25,7 +30,7 @@ package enum StackRecords {
         try AwaitedJobs.bindJobs(of: service.id, isUpdated: true, in: &transaction)
       }
     }
-    if stack.members.isEmpty, !stack.deleting {
+    if stack.members.isEmpty, stack.downServices.isEmpty, !stack.deleting {
       if let stored { try transaction.remove(stored) }
     } else if stack != stored {
       try transaction.put(stack)
@@ -91,6 +96,10 @@ package enum StackRecords {
     stack.disowned.removeAll { !view.contains($0) }
     let names = stack.members.filter { $0.kind == .service }.map(\.name)
     let services = names.compactMap(view.service(named:)).filter { !$0.deleting }
+    // A stack that is going down still has the services that it has just remembered.
+    if !stack.deleting {
+      stack.downServices.removeAll { down in services.contains { $0.spec.name == down.name && !$0.isDormant } }
+    }
     stack.borrowed = view.resources(usedBy: services.map(\.spec)).subtracting(stack.members).sorted()
     return services
   }

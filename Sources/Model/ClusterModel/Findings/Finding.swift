@@ -39,6 +39,8 @@ package struct Finding: Hashable, Sendable {
     case overwritten
     /// The service changes from Compose's life cycle to Swarm's, or the reverse.
     case lifeCycleChanged
+    /// The service ran a build, and now runs the image that its registry has under the new name.
+    case buildReplaced
     /// In a drill, the service has passed its checks on restored data.
     case drillHealthy = 50
     /// In a restore drill, the service started but was not verified: it has no check, or it ran without its data.
@@ -98,7 +100,7 @@ package struct Finding: Hashable, Sendable {
     case .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .dataKept, .dataNew: .info
     case .portYielded, .drillHealthy: .info
     case .standby, .drillStarted, .drillSkipped: .warning
-    case .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged: .warning
+    case .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged, .buildReplaced: .warning
     case .missingExternal, .unplaceable, .orphaned, .dataLeft: .warning
     case .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .fileUnreadable: .warning
     }
@@ -111,7 +113,8 @@ package struct Finding: Hashable, Sendable {
 
   /// Whether the finding warns that a service would not run, or would not run as its file suggests.
   package var isServiceWarning: Bool {
-    [.missingExternal, .unplaceable, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged].contains(kind)
+    [.missingExternal, .unplaceable, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged, .buildReplaced].contains(
+      kind)
   }
 
   /// Whether the finding reports a change to a stored object that takes effect in the deploy's own transaction.

@@ -12,11 +12,27 @@ package protocol RestoreOperations: Sendable {
 package typealias FetchReport = @Sendable (_ doneBytes: Int64, _ totalBytes: Int64) async throws -> Void
 
 package struct SnapshotFetch: Hashable, Sendable {
+  package enum Source: Hashable, Sendable {
+    case backup(BackupSnapshot, BackupAccess)
+    /// The directory with this id in the node's trash. The restored files may be hard links into it, so the caller must
+    /// delete that directory once they are in use. Needs `FeatureLevel.operability`.
+    case trash(String)
+
+    package var id: String {
+      switch self {
+      case .backup(let snapshot, _): snapshot.id
+      case .trash(let id): id
+      }
+    }
+
+    /// The name of the file or directory that is fetched.
+    package var top: String { if case .backup(let snapshot, _) = self { snapshot.top } else { "data" } }
+  }
+
   /// The maximum number of unreadable files that a restore reports for each snapshot.
   package static let mostNamedFiles = 1000
 
-  package var access: BackupAccess
-  package var snapshot: BackupSnapshot
+  package var source: Source
   /// The directory to create. If it has a `path`, the files are staged beside that path.
   package var volume: VolumeCopy
   /// The file name to use in the volume if the snapshot is of a single file. If empty, such a snapshot is refused.
@@ -28,13 +44,9 @@ package struct SnapshotFetch: Hashable, Sendable {
   package var isScratch = false
   /// Whether the fetch skips unreadable data instead of failing. Needs `FeatureLevel.resilience`.
   package var isPartial = false
-  /// Whether the source is a directory in the node's trash, named by the snapshot's id. The restored files may be hard
-  /// links into it, so the caller must delete that directory once they are in use. Needs `FeatureLevel.operability`.
-  package var isInTrash = false
 
-  package init(_ snapshot: BackupSnapshot, from access: BackupAccess, into volume: VolumeCopy) {
-    self.snapshot = snapshot
-    self.access = access
+  package init(_ source: Source, into volume: VolumeCopy) {
+    self.source = source
     self.volume = volume
   }
 }

@@ -10,14 +10,15 @@ package protocol UpdateOperations: Sendable {
 
   /// Copies data into new volumes as of a single point in time, while its services keep running. The copies are on disk
   /// when this returns.
-  func cloneData(_ clones: [DataClone], maxFreeze: Duration) async throws
+  /// - Parameter yielding: copies of updates in the trash, which the node deletes if that makes room for the new ones.
+  func cloneData(_ clones: [DataClone], maxFreeze: Duration, yielding: [String]) async throws
 
   /// The TCP ports that the task's processes listen on, except ephemeral ones and those on a loopback address. Needs
   /// `FeatureLevel.operability`.
   func listeningPorts(of task: TaskID) async throws -> Set<UInt16>
 
   /// Keeps a restore drill or a trial update from filling the disk: waits until the free space falls to the node's
-  /// reserve, and then suspends the test stack's containers. Needs `FeatureLevel.operability`.
+  /// reserve, or so far that the trash would be emptied, and then suspends the test stack's containers. Needs `FeatureLevel.operability`.
   /// - Parameter stack: see `Drill.stack(of:)`.
   func guardReserve(from stack: String) async throws
 }

@@ -16,6 +16,10 @@ package struct RestoreRequest: Hashable, Sendable {
     package var caller = ""
     /// The services that the operation has stopped, and has to start again.
     package var stopped: [String] = []
+    /// The volumes and paths that stay as they are, as the user named them.
+    package var kept: [String] = []
+    /// The volumes and paths that return although they would stay by default, as the user named them.
+    package var replaced: [String] = []
 
     package init(from: UInt64, to: UInt64) {
       self.from = from

@@ -39,6 +39,8 @@ package struct StackUpdate: Hashable, Sendable {
   /// The services to update. Empty for all.
   package var services: [String] = []
   package var rehearses = true
+  /// The volumes and paths that this update does not copy, as the user named them.
+  package var uncopied: [String] = []
   /// The caller that started the update, in the format of `AuditRecord.caller`.
   package var caller = ""
   /// The image changes. They are stored before the pull, so that every step and every leader uses the same digests.

@@ -10,6 +10,7 @@ extension ServiceSpec {
     if backups.values.contains(where: { !$0.verify.isEmpty }) { .verification }
     if !http.isEmpty || usesGRPC || https.contains(where: { !$0.host.contains(".") }) { .verification }
     if imageUpdates != nil { .resilience }
+    if !uncopiedTargets.isEmpty { .independence }
   }
 }
 

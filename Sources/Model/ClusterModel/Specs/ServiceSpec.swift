@@ -24,6 +24,10 @@ package struct ServiceSpec: Hashable, Sendable {
   package var startsAfterCompletion: [String] = []
   /// The services in `startsAfter` that only have to be running, whether or not they are healthy.
   package var startsAfterStart: [String] = []
+  /// Those of `startsAfter` that have to be healthy.
+  package var startsAfterHealthy: [String] {
+    startsAfter.filter { !startsAfterStart.contains($0) && !startsAfterCompletion.contains($0) }
+  }
   /// If set, the service is a scheduled job: it has a task only while a scheduled run is in progress.
   package var schedule: JobSchedule?
   /// The host names under which the ingress publishes the service. Changing them restarts no task.
@@ -39,6 +43,8 @@ package struct ServiceSpec: Hashable, Sendable {
   package var standbys: [String: StandbyPolicy] = [:]
   /// The policy for automatic image checks; nil disables them. Changing it restarts no task.
   package var imageUpdates: ImageUpdatePolicy?
+  /// The targets of the mounts whose data an update does not copy, and a rollback does not replace.
+  package var uncopiedTargets: [String] = []
   package var unknown = UnknownFields()
 
   package init(name: String, mode: Mode = .replicated(replicas: 1), task: TaskSpec) {

@@ -24,6 +24,10 @@ package struct ClusterStack: Hashable, Sendable, Identifiable {
   package var filesDeploy: UInt64 = 0
   /// The last check of each service's image, sorted by service.
   package var imageChecks: [ImageCheck] = []
+  /// The services that `compose down` has deleted, and that no deploy has created again. Sorted by name.
+  package var downServices: [DownService] = []
+  /// The last deploy before the whole stack went down. It and the earlier deploys keep no values of secrets or configs.
+  package var downDeploy: UInt64 = 0
   package var unknown = UnknownFields()
 
   package static let mostDeploys = 10

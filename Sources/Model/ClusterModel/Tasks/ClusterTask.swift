@@ -41,6 +41,8 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var rollbackImage = ""
   /// The service's `startsAfter`. When the node shuts down, it stops this task before the tasks of those services.
   package var startsAfter: [String] = []
+  /// Those of `startsAfter` that must be healthy. After a boot, the node starts this task when their tasks are.
+  package var startsAfterHealthy: [String] = []
   /// The task's address in the cluster network, the same for all attempts. With host networking it is the node's
   /// address. Nil outside the cluster network.
   package var address: IPv4Address?

@@ -17,6 +17,10 @@ package struct VolumeCopy: Hashable, Sendable {
   /// When the directory went to the trash, by the leader's clock.
   package var deletedAt: Timestamp?
 
+  /// The `Origin.project` in the names of the copies that updates make for a rollback.
+  package static let updateProject = "before-update"
+  package var isCopyOfUpdate: Bool { name.hasPrefix("\(Self.updateProject)_") }
+
   /// How long the trash keeps a directory, unless the disk runs short.
   package static let trashPeriod = Duration.seconds(7 * 24 * 3600)
 

@@ -53,7 +53,10 @@ package struct ServicePlanner {
     planner.pinImages()
     planner.withdrawImageRequests()
     planner.pinSlots()
-    for task in tasks where task.isMeantToRun { planner.tasks[task.id]?.startsAfter = service.spec.startsAfter }
+    for task in tasks where task.isMeantToRun {
+      planner.tasks[task.id]?.startsAfter = service.spec.startsAfter
+      planner.tasks[task.id]?.startsAfterHealthy = service.spec.startsAfterHealthy
+    }
     for task in tasks where !task.isMeantToRun { planner.retire(task, as: task.desiredState) }
     if service.deleting {
       for task in tasks { planner.retire(task, as: .remove) }
@@ -190,6 +193,7 @@ package struct ServicePlanner {
     task.imageDigest = service.imageDigests[template.number] ?? ""
     task.rollbackImage = rollbackImage
     task.startsAfter = service.spec.startsAfter
+    task.startsAfterHealthy = service.spec.startsAfterHealthy
     task.nodeID = slot.key.node
     task.isStandby = standsBy(template, in: slot)
     task.status = TaskStatus(state: .pending, since: now)

@@ -10,6 +10,7 @@ package actor ImageStore {
   let pulls = SharedPulls()
   let turns = DownloadTurns()
   private let manifests = ManifestSource.Cache()
+  private var oversized = OversizedImages()
   let leases: Leases
   /// The snapshotter, once chosen: overlayfs, or native where overlayfs does not work.
   private var snapshotter: String?
@@ -275,6 +276,22 @@ package actor ImageStore {
 
   private func pull(
     _ reference: ImageReference, as name: ImageReference? = nil, login: RegistryLogin?,
+    progress: @escaping @Sendable (PullProgress) -> Void
+  ) async throws -> PreparedImage {
+    let free = (try? directory()).flatMap(OversizedImages.freeBytes)
+    if let free, !oversized.mayFit("\(reference)", freeBytes: free, now: .now) {
+      throw OversizedImages.error(about: "\(reference)")
+    }
+    do { return try await download(reference, as: name, login: login, progress: progress) } catch let error
+      as WarrenError where error.cause is ContentRefused && error.message.lowercased().contains("no space left")
+    {
+      if let free { oversized.note("\(reference)", freeBytes: free, now: .now) }
+      throw OversizedImages.error(about: "\(reference)")
+    }
+  }
+
+  private func download(
+    _ reference: ImageReference, as name: ImageReference?, login: RegistryLogin?,
     progress: @escaping @Sendable (PullProgress) -> Void
   ) async throws -> PreparedImage {
     let puller = ImagePuller(

@@ -88,7 +88,7 @@ enum ConnectionProblem: Equatable {
   private func message(server: String, host: String, proxy: String?) -> String {
     let unreachable = "cannot reach \(server)" + (proxy.map { " through the proxy \($0)" } ?? "")
     let noTLS = "cannot make a TLS connection to \(server)"
-    let settings = "certs.d/\(host)/hosts.toml"
+    let settings = "/etc/containerd/certs.d/\(host)/hosts.toml"
     let (target, name) = proxy == nil ? ("it", "its name") : ("the proxy", "the proxy's name")
     return switch self {
     case .unknownName: "\(unreachable): \(name) is not known to DNS. Check the spelling, and any DNS filter."
@@ -107,7 +107,7 @@ enum ConnectionProblem: Equatable {
     case .wantsClientCertificate: "\(noTLS): it wants a client certificate that it trusts. Add one to \(settings)."
     case .noCommonTLS: "\(noTLS): it rejects the handshake. Check that it has a certificate for this name, and TLS 1.2."
     case .proxyWantsLogin:
-      "the proxy \(proxy ?? "") wants a login: give it as http://user:password@\(proxy ?? ""), and start warren again."
+      "the proxy \(proxy ?? "") wants a login that it accepts: give it as http://user:password@\(proxy ?? ""), and start warren again."
     case .proxyRefuses:
       "the proxy \(proxy ?? "") does not let this machine reach \(server), or cannot reach it either: "
         + "see the proxy's log, or name \(host) in NO_PROXY."

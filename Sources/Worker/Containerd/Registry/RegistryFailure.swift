@@ -49,7 +49,10 @@ struct RegistryFailure: Error {
         )
       // This is how Go's HTTP server and nginx answer plain HTTP on a TLS port.
       case 400 where String(decoding: body, as: UTF8.self).contains("HTTPS"):
-        (.failedPrecondition, "It expects HTTPS: name its https address in certs.d/\(endpoint)/hosts.toml.")
+        (
+          .failedPrecondition,
+          "It expects HTTPS: name its https address in /etc/containerd/certs.d/\(endpoint)/hosts.toml."
+        )
       case 407:
         (
           .permissionDenied,

@@ -7,7 +7,7 @@ extension RegistryTLS {
   /// - Throws: `WarrenError` naming the file that cannot be read.
   package func configuration() throws -> TLSConfiguration? {
     guard self != RegistryTLS() else { return nil }
-    var configuration = TLSConfiguration.makeClientConfiguration()
+    var configuration = TLSConfiguration.closingQuickly
     if skipsVerification { configuration.certificateVerification = .none }
     configuration.additionalTrustRoots = try authorities.map { path in
       .certificates(try reading(path) { try NIOSSLCertificate.fromPEMFile(path) })

@@ -25,8 +25,13 @@ struct GroupCopy: Sendable {
       bytes > spare
       ? "\(ByteCount.text(Int64(bytes))), and the node's disk can spare \(ByteCount.text(Int64(spare)))"
       : "\(files) inodes, and the node's disk can spare \(room.files)"
-    let names = members.map(\.original.name).joined(separator: ", ")
-    throw WarrenError(.resourceExhausted, "no room for a copy of \(names): it needs \(lack)")
+    let names = zip(members, growth).sorted { $0.1.totalBytes > $1.1.totalBytes }.map {
+      "\($0.original.name) (\(ByteCount.text(Int64($1.totalBytes))))"
+    }
+    // `spare` stops at 0 while the disk is within its margin, so the lack may be larger.
+    let cause = bytes > spare ? LackOfRoom(bytes: Int64(bytes - spare)) : nil
+    throw WarrenError(
+      .resourceExhausted, "no room for a copy of \(names.joined(separator: ", ")): it needs \(lack)", cause: cause)
   }
 
   func updated(

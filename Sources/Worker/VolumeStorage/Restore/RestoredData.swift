@@ -54,14 +54,14 @@ package struct RestoredData: Sendable {
   package func takeFromTrash(
     _ fetch: SnapshotFetch, into directory: String, requireRoom: (Int64) throws -> Void
   ) async throws {
-    let id = fetch.snapshot.id
+    let id = fetch.source.id
     let gone = WarrenError(.notFound, "the trash no longer has its copy")
     guard directories.trash.contains(id) else { throw gone }
     var source = "\(try directories.trash.path(id))/data"
     if fileType(of: "\(source)/../\(Self.fileMark)") != nil, let name = VolumeDirectories.names(in: source).first {
       source += "/\(name)"
     }
-    let target = "\(directory)/\(fetch.snapshot.top)"
+    let target = "\(directory)/\(fetch.source.top)"
     let arguments = ["--archive", "--no-target-directory", source, target]
     // Try a real hard link. Comparing devices is not enough, because a link between two mounts of one device fails.
     let probe = "\(directory)/.link"
@@ -104,7 +104,7 @@ package struct RestoredData: Sendable {
     let path = try WritablePaths(directories: directories).resolve(fetch.volume.path, to: "restore").path
     let mounts = try MountTable.current().mountPoints
     var staged = StagedPath(id: fetch.volume.dataID, path: path, isMountPoint: mounts.contains(path))
-    if fetch.isInTrash { staged.keepsEmpty = true }
+    if case .trash = fetch.source { staged.keepsEmpty = true }
     if let reason = obstacle(to: staged, of: fetch, mounts: mounts, writers: writers) {
       throw WarrenError(.failedPrecondition, "\(path) cannot be replaced; \(reason)")
     }
@@ -119,10 +119,13 @@ package struct RestoredData: Sendable {
     to staged: StagedPath, of fetch: SnapshotFetch, mounts: [String], writers: [String: String]
   ) -> String? {
     let path = staged.path
-    let own = [directories.root, fetch.access.repository].filter { $0.hasPrefix("/") }.map(Self.resolved)
+    let (repository, way) =
+      switch fetch.source {
+      case .backup(_, let access): ([access.repository], "restore it with --as NEW")
+      case .trash(let id): ([String](), "get its copy with 'warren volume undelete \(id)'")
+      }
+    let own = ([directories.root] + repository).filter { $0.hasPrefix("/") }.map(Self.resolved)
     if let inner = (own + mounts.filter { $0 != path }).first(where: { $0.isWithin(path) }) {
-      let way =
-        fetch.isInTrash ? "get its copy with 'warren volume undelete \(fetch.snapshot.id)'" : "restore it with --as NEW"
       return "it contains \(inner), which must stay; \(way), and copy the files"
     }
     let notes = PathNotes(directories: directories).all().values.filter { $0.path == fetch.volume.path }
@@ -188,9 +191,9 @@ package struct RestoredData: Sendable {
     _ fetch: SnapshotFetch, in parent: String, allowsFile: Bool, _ download: Download
   ) async throws -> String {
     let directory = "\(parent)/fetched"
-    let top = "\(directory)/\(fetch.snapshot.top)"
-    let subject = "snapshot \(fetch.snapshot.id.prefix(8))"
-    if isPlainName(fetch.snapshot.top) {
+    let top = "\(directory)/\(fetch.source.top)"
+    let subject = "snapshot \(fetch.source.id.prefix(8))"
+    if isPlainName(fetch.source.top) {
       try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: false)
       try await download(directory)
       if fileType(of: top) == S_IFDIR || fileType(of: top) == S_IFREG && allowsFile { return top }

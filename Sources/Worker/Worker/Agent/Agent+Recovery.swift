@@ -26,6 +26,7 @@ extension Agent {
     try await patiently { try await self.lifecycle.restore(running) }
     let wanted = WantedContainers(containers: Set(alive.map(\.containerID)), tasks: Set(records.map(\.task.id)))
     try await patiently { try await self.lifecycle.sweep { wanted } }
+    if running.isEmpty { booting = Set(records.map(\.task.id)) }
     for record in records {
       watch(record, found: states[record.containerID], births)
     }

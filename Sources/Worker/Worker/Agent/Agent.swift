@@ -63,6 +63,8 @@ package actor Agent {
   var description: NodeDescription
   /// Whether the machine is shutting down, in which case no task is supervised any more.
   var isShuttingDown = false
+  /// The tasks that were on this node when it booted, and that have not begun to start since.
+  var booting: Set<TaskID> = []
   /// The announced reboot, if any. It is set before `isShuttingDown`.
   var reboot: OrderedRestart?
   /// The node as it was last reported to a manager.
@@ -94,7 +96,7 @@ package actor Agent {
     return (status.containerID, status.state)
   }
 
-  private func latestStatus(of supervisor: TaskSupervisor) -> TaskStatus {
+  func latestStatus(of supervisor: TaskSupervisor) -> TaskStatus {
     outbox.latest(of: supervisor.id) ?? supervisor.firstStatus
   }
 
@@ -330,6 +332,7 @@ package actor Agent {
         runtime: runtime, lifecycle: lifecycle, journal: journal, boot: configuration.boot, clock: clock, now: now,
         report: { [outbox] in outbox.add($0) }, logger: logger,
         awaitPredecessors: { try await self.awaitPredecessors(of: $0, progress: $1) },
+        awaitDependencies: { try await self.awaitDependencies(of: $0, progress: $1) },
         networkOwner: { await self.networkOwner(for: $0) }))
     supervisors[record.task.id] = supervisor
     if !isShuttingDown { births.yield(supervisor) }

@@ -136,30 +136,6 @@ package struct DataCopier: DataCopying {
 
   package func keepCopies(of dataIDs: Set<String>) { kept.withLockedValue { $0 = dataIDs } }
 
-  /// See `UpdateOperations.cloneData`.
-  func clone(_ clones: [DataClone], maxFreeze: Duration) async throws {
-    try await waitForAdoption()
-    var originals: [String: OriginalData] = [:]
-    for clone in clones {
-      let original = try await locate(CopiedData(clone.source))
-      if clone.isOverlay, original.isDirectory {
-        try await directories.makeOverlay(clone, of: original)
-      } else {
-        originals[clone.target.dataID] = original
-      }
-    }
-    if originals.isEmpty { return }
-    // Clones stay on the disk and grow. So pass `isOfStandby`, which requires as much free space as for a standby.
-    try await withCopy(of: originals, maxFreeze: maxFreeze, isOfStandby: true) { copy in
-      for clone in clones {
-        guard let path = copy.paths[clone.target.dataID] else { continue }
-        try await RestoredData(directories: directories).makeVolume(clone, fromCopyAt: path)
-      }
-    }
-    // Ignore a failure: the periodic cleanup removes leftover copies.
-    try? await store.removeIdle(of: Set(originals.keys))
-  }
-
   /// Writes an archive of a volume. If the volume has writers, the archive is read from a point-in-time copy when one
   /// can be made. Otherwise it is read from the live volume.
   func export(_ id: String, to write: ArchiveWriter) async throws -> ExportConsistency {

@@ -170,7 +170,7 @@ package struct WorkerOperations: NodeOperations {
 
   /// The disks that the node and its services write to, and the services' paths whose file system does not answer.
   package func disks() async -> (disks: [WatchedDisk], silent: [String: Set<String>]) {
-    await WatchedDisk.find(own: directories(), paths: agent.tasks.writersByPath)
+    await WatchedDisk.find(own: directories(), paths: agent.tasks.writersByPath(in: volumes.directories))
   }
 
   /// Reserves disk space for the journal and containerd, so that tasks can still be stopped and removed on a full disk.
@@ -258,8 +258,8 @@ extension WorkerOperations {
     try await runtime.client.whileAnswering { try await runtime.images.moveTag(to: reference) }
   }
 
-  package func cloneData(_ clones: [DataClone], maxFreeze: Duration) async throws {
-    try await copies.clone(clones, maxFreeze: maxFreeze)
+  package func cloneData(_ clones: [DataClone], maxFreeze: Duration, yielding: [String]) async throws {
+    try await copies.clone(clones, maxFreeze: maxFreeze, yielding: yielding)
   }
 
   package func listeningPorts(of task: TaskID) async throws -> Set<UInt16> {
@@ -268,7 +268,8 @@ extension WorkerOperations {
   }
 
   package func guardReserve(from stack: String) async throws {
-    try await ReserveWatch(directories: await directories()).waitUntilReached()
+    let watch = ReserveWatch(directories: await directories())
+    try await firstToEnd(watch.waitUntilReached, copies.waitUntilTrashIsAtRisk)
     for container in await agent.containers(ofDrill: stack) { runtime.containerStore.suspend(container) }
   }
 }

@@ -23,12 +23,14 @@ struct SnapshotRestorer: Sendable {
 
   /// - Returns: the files that a partial fetch could not read.
   func fetch(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws -> [String] {
-    if fetch.isInTrash {
+    guard case .backup(let snapshot, let access) = fetch.source else {
       try await stage(fetch) { try await takeFromTrash(fetch, into: $0) }
       return []
     }
     var unreadable: [String] = []
-    try await stage(fetch) { unreadable = try await download(fetch, into: $0, report: report) }
+    try await stage(fetch) {
+      unreadable = try await download(snapshot, from: Restic(access, .volumes), for: fetch, into: $0, report: report)
+    }
     return unreadable
   }
 
@@ -75,16 +77,16 @@ struct SnapshotRestorer: Sendable {
 
   /// Restores the snapshot into `directory`. Fails before the disk is full, because running services need space too.
   private func download(
-    _ fetch: SnapshotFetch, into directory: String, report: @escaping FetchReport
+    _ snapshot: BackupSnapshot, from restic: Restic, for fetch: SnapshotFetch, into directory: String,
+    report: @escaping FetchReport
   ) async throws -> [String] {
     do {
-      let restic = Restic(fetch.access, .volumes)
       let disk = DiskSpace(of: directory)
       // A test restore must leave more space free. Otherwise it could push the disk below the low-space threshold, and
       // Warren would delete the trash and the standbys' copies just for a test.
       let reserve = fetch.isScratch ? Int64(min((disk?.totalBytes ?? 0) / 100 * 15, 10 << 30)) : Self.reserve(of: disk)
       let room: @Sendable () -> Int64 = { Int64(clamping: DiskSpace(of: directory)?.freeBytes ?? .max) - reserve }
-      let (total, holesAdvice) = try await need(of: fetch, in: restic, room: room())
+      let (total, holesAdvice) = try await need(of: snapshot, isPartial: fetch.isPartial, in: restic, room: room())
       if total > room() { await copies.removeIdleCopies() }
       if total > room(), !fetch.isScratch { await standbys?.giveWay(toBytes: total) }
       let before = max(room(), 0)
@@ -103,7 +105,7 @@ struct SnapshotRestorer: Sendable {
           }
           return full
         },
-        { try await restic.restore(fetch.snapshot, into: directory, isPartial: fetch.isPartial) })
+        { try await restic.restore(snapshot, into: directory, isPartial: fetch.isPartial) })
     } catch let error as WarrenError where [.unavailable, .conflict].contains(error.code) {
       // Use another code: the leader takes `unavailable` and `conflict` to mean a lost session, and would retry.
       throw WarrenError(.failedPrecondition, error.message)
@@ -112,15 +114,15 @@ struct SnapshotRestorer: Sendable {
 
   /// Returns the disk space that the snapshot's files need, and advice to append to an error about lack of space.
   private func need(
-    of fetch: SnapshotFetch, in restic: Restic, room: Int64
+    of snapshot: BackupSnapshot, isPartial: Bool, in restic: Restic, room: Int64
   ) async throws -> (bytes: Int64, advice: String) {
     var size: Int64?
-    do { size = max(try await restic.size(of: fetch.snapshot), 0) } catch let error as WarrenError {
+    do { size = max(try await restic.size(of: snapshot), 0) } catch let error as WarrenError {
       // restic cannot compute the size of a snapshot with a damaged directory.
-      guard fetch.isPartial, error.code == .dataLoss else { throw error }
+      guard isPartial, error.code == .dataLoss else { throw error }
     }
     if let size, size <= room { return (size, "") }
-    let listed = try await restic.listing().snapshots.first { $0.id == fetch.snapshot.id }
+    let listed = try await restic.listing().snapshots.first { $0.id == snapshot.id }
     guard let allocated = listed?.allocatedBytes, allocated >= 0, allocated < size ?? .max else {
       return (size ?? 0, "")
     }

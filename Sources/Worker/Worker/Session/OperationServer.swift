@@ -138,7 +138,7 @@ struct OperationServer: Sendable {
       try await operations.moveTag(to: reference)
     case .cloneData(let request):
       let clones = try request.clones.map(DataClone.init(wire:))
-      try await operations.cloneData(clones, maxFreeze: Duration(wire: request.maxFreeze))
+      try await operations.cloneData(clones, maxFreeze: Duration(wire: request.maxFreeze), yielding: request.yielding)
     case .listListeners(let task):
       for port in try await operations.listeningPorts(of: TaskID(task)) {
         try await writer.write(.with { $0.listeningPort = UInt32(port) })

@@ -1,4 +1,5 @@
 import ClusterModel
+import FoundationEssentials
 import Logging
 
 /// Creates, starts, stops and removes containers, by calling the reconcilers and the runtime in the right order.
@@ -10,7 +11,17 @@ struct ContainerLifecycle: Sendable {
 
   /// Prepares and creates the container. Call `remove` afterwards even if this fails.
   func create(_ request: ContainerRequest) async throws -> CreatedContainer {
-    try await reconcilers.prepare(request) { try await runtime.create(request.container, with: $0) }
+    var request = request
+    request.container.task.spec.container.mounts.removeAll(where: Self.isMissingTimeZone)
+    return try await reconcilers.prepare(request) { [request] in try await runtime.create(request.container, with: $0) }
+  }
+
+  /// Many Compose files mount these two files, and Debian 13 has no `/etc/timezone`. Docker creates a directory of that
+  /// name on the host, and then cannot mount it over the image's file. Without the mount, the image's own file applies.
+  private static func isMissingTimeZone(_ mount: Mount) -> Bool {
+    guard mount.kind == .bind, ["/etc/timezone", "/etc/localtime"].contains(mount.source) else { return false }
+    var isDirectory = false
+    return !FileManager.default.fileExists(atPath: mount.source, isDirectory: &isDirectory) || isDirectory
   }
 
   func fetch(_ request: ImageRequest, for service: ServiceID) async throws {

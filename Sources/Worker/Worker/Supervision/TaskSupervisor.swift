@@ -18,6 +18,8 @@ package final class TaskSupervisor: Sendable {
     var logger: Logger
     /// Waits until no container that is being stopped uses the task's data.
     var awaitPredecessors: @Sendable (ClusterTask, _ progress: @Sendable (String) -> Void) async throws -> Void
+    /// Waits until the tasks that this one depends on are healthy, if the node has just booted.
+    var awaitDependencies: @Sendable (ClusterTask, _ progress: @Sendable (String) -> Void) async throws -> Void
     /// The running container of this node whose network namespace the task is to join.
     var networkOwner: @Sendable (ClusterTask) async -> TaskContainer?
   }
@@ -185,6 +187,7 @@ package final class TaskSupervisor: Sendable {
   private func create(_ container: TaskContainer) async {
     do {
       try await around.awaitPredecessors(container.task) { self.send(.progress($0)) }
+      try await around.awaitDependencies(container.task) { self.send(.progress($0)) }
       let owner = try await awaitNetworkOwner(of: container.task)
       if owner == nil, case let name = container.task.spec.networkOf, !name.isEmpty {
         return send(.rejected(message: "service \(name), whose network it shares, does not run on this node"))

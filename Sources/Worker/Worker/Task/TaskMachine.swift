@@ -128,9 +128,11 @@ package struct TaskMachine: Sendable {
       let hasNewOrders = task.desiredState > record.task.desiredState || task.control != record.task.control
       let hasNewSettings =
         task.startsAfter != record.task.startsAfter || task.address != record.task.address || paths != record.task.paths
+        || task.startsAfterHealthy != record.task.startsAfterHealthy
       let escalates = phase == .stopping && task.control.kills && !record.task.control.kills
       record.task.control = task.control
       record.task.paths = paths
+      record.task.startsAfterHealthy = task.startsAfterHealthy
       (record.task.startsAfter, record.task.address, record.task.lingers) = (
         task.startsAfter, task.address, task.lingers
       )

@@ -19,7 +19,7 @@ struct TrashCollector: Sendable {
     let elapsed = policy.tick(isDiskLow: isDiskLow())
     if let elapsed { await trash.advanceAges(by: elapsed) }
     guard elapsed != nil || policy.isUnderPressure else { return }
-    for id in TrashPolicy.oldestFirst(trash.ids.compactMap(trash.entry)).map(\.volume.dataID) {
+    for id in TrashPolicy.inOrderOfRemoval(trash.ids.compactMap(trash.entry)).map(\.volume.dataID) {
       // Read the entry again: it may have been restored and deleted again while an earlier entry was being purged.
       guard let entry = trash.entry(id), let reason = policy.reasonToRemove(entry, isDiskLow: isDiskLow()) else {
         continue

@@ -38,8 +38,11 @@ struct TrashPolicy {
     return isUnderPressure && isDiskLow ? .diskPressure : nil
   }
 
-  static func oldestFirst(_ entries: [VolumeTrash.Entry]) -> [VolumeTrash.Entry] {
+  /// The order of removal: the copies of updates, whose data also exists in a newer form, and then the rest. Each from
+  /// the oldest.
+  static func inOrderOfRemoval(_ entries: [VolumeTrash.Entry]) -> [VolumeTrash.Entry] {
     entries.sorted { left, right in
+      if left.volume.isCopyOfUpdate != right.volume.isCopyOfUpdate { return left.volume.isCopyOfUpdate }
       if left.age != right.age { return left.age > right.age }
       return left.volume.deletedAt ?? .epoch < right.volume.deletedAt ?? .epoch
     }

@@ -35,6 +35,7 @@ extension RandomModel {
 
   mutating func pullProgress() -> PullProgress {
     var value = PullProgress(message: text(), doneBytes: Int64(count()), totalBytes: Int64(count()))
+    value.isRetry = bool()
     if bool() {
       value.image = NodeImage(reference: text(), digest: text(), sizeBytes: Int64(count()), createdAt: time())
       value.image?.inUse = bool()

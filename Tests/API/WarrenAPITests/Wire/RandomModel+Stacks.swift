@@ -6,7 +6,7 @@ extension RandomModel {
     .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .missingExternal, .unplaceable, .orphaned,
     .dataLeft,
     .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .fileUnreadable,
-    .standby, .portYielded, .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged,
+    .standby, .portYielded, .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged, .buildReplaced,
     .drillHealthy, .drillStarted, .drillSkipped,
   ]
   static let operationKinds: [ClusterOperation.Kind] = [
@@ -31,6 +31,12 @@ extension RandomModel {
     value.sealedFiles = bytes()
     value.filesDeploy = uint64()
     value.imageChecks = list { $0.imageCheck() }
+    value.downServices = list {
+      DownService(
+        name: $0.text(), since: $0.time(), virtualIP: $0.pick([nil, IPv4Address("10.0.0.7")]), image: $0.text(),
+        digest: $0.pick([nil, "sha256:a"]))
+    }
+    value.downDeploy = uint64()
     value.unknown = unknown()
     return value
   }
@@ -95,6 +101,8 @@ extension RandomModel {
       var rollback = RestoreRequest.Rollback(from: $0.uint64(), to: $0.uint64())
       rollback.caller = $0.text()
       rollback.stopped = $0.texts()
+      rollback.kept = $0.texts()
+      rollback.replaced = $0.texts()
       return rollback
     }
     return value

@@ -41,6 +41,7 @@ extension RandomModel {
     value.fault = text()
     value.services = texts()
     value.serving = texts()
+    value.uncopied = texts()
     value.startTime = pick([nil, .seconds(40)])
     value.lastLines = texts()
     value.backupTime = optional { $0.time() }

@@ -241,6 +241,7 @@ extension RandomModel {
     spec.update = updatePolicy()
     spec.rollback = updatePolicy()
     spec.startsAfter = texts()
+    spec.uncopiedTargets = texts()
     spec.startsAfterCompletion = texts()
     spec.startsAfterStart = texts()
     spec.schedule = optional { $0.schedule() }
@@ -363,6 +364,7 @@ extension RandomModel {
     value.imageDigest = text()
     value.rollbackImage = text()
     value.startsAfter = texts()
+    value.startsAfterHealthy = texts()
     value.address = optional { $0.address() }
     value.volumes = list { $0.volumeBinding() }
     value.paths = list { $0.volumeBinding() }

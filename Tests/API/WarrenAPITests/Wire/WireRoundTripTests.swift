@@ -54,7 +54,7 @@ struct WireRoundTripTests {
     // Only the API's responses or the CLI fill in these fields.
     "Node.clock_problem", "Node.network_problem", "Service.tally", "Service.waiting_for", "Secret.services",
     "Network.services", "Network.range", "Volume.services", "Volume.size_bytes", "Volume.unknown", "Volume.missing",
-    "Usage.name", "Usage.cpu_percent", "Usage.tasks", "Image.recorded_at",
+    "Usage.name", "Usage.cpu_percent", "Usage.tasks", "Image.recorded_at", "Image.is_local", "Stack.data_places",
     "Volume.last_backup_at", "Service.image_check", "Volume.standby_status",
     "Operation.progress", "Operation.done_bytes", "Operation.total_bytes", "StackDeploy.failed",
     "StackDeploy.changed_keys",

@@ -6,8 +6,9 @@ import Testing
 @testable import Deploying
 
 struct BuildahTests {
-  private func rewritten(_ text: String, _ arguments: [String: String] = [:]) -> String {
-    Dockerfile(text, arguments: arguments).forBuildah { $0 == "mine" }
+  private func rewritten(_ text: String, _ arguments: [String: String] = [:], files: [String: String] = [:]) -> String {
+    Dockerfile(text, arguments: arguments).forBuildah(
+      isLocal: { $0 == "mine" }, content: { files[$0].map { Data($0.utf8) } })
   }
 
   @Test func basesGetTheirFullNamesAndStagesKeepTheirs() {
@@ -29,7 +30,7 @@ struct BuildahTests {
         ARG TAG=2
         ARG STAGE
         FROM --platform=$BUILDPLATFORM docker.io/library/fedora:latest AS Tools
-        FROM tools
+        FROM Tools
         FROM docker.io/user/app:3
         FROM mine
         FROM base-$TARGETARCH
@@ -37,6 +38,23 @@ struct BuildahTests {
         COPY --from=0 /b /b
 
         """)
+  }
+
+  @Test func aStepRunsAgainWhenWhatItMountsMayHaveChanged() {
+    let file = "FROM a\nRUN --mount=type=bind,source=lock,target=/l make"
+    #expect(rewritten(file, files: ["lock": "1"]) == rewritten(file, files: ["lock": "1"]))
+    #expect(rewritten(file, files: ["lock": "1"]) != rewritten(file, files: ["lock": "2"]))
+    for mount in ["target=/src", "type=bind,from=tools,source=lock,target=/l"] {
+      let text = "FROM a\nRUN --mount=\(mount) make"
+      #expect(rewritten(text, files: ["lock": "1"]) != rewritten(text, files: ["lock": "1"]))
+    }
+    #expect(!rewritten("FROM a\nRUN --mount=type=cache,target=/c make").contains("ARG"))
+  }
+
+  @Test func aStageInheritsTheArgumentsOfTheStagesThatItIsBuiltOn() {
+    let text = rewritten("FROM a AS one\nARG A\nFROM b AS other\nARG B\nFROM one AS two\nFROM two")
+    let last = text.components(separatedBy: "FROM two\n")[1]
+    #expect(last.hasPrefix("ARG A\nARG WARREN_") && !last.contains("ARG B"))
   }
 
   @Test func aStageMayBeNamedAfterItsBase() {

@@ -33,7 +33,7 @@ import Testing
   private func restored(acceptingRewritten: Bool = false) throws -> [String] {
     var request = RestoreRequest(.volume, name: "rows")
     request.acceptsRewritten = acceptingRewritten
-    return try RestorePlan(request, from: .init(snapshots: site.snapshots), in: site.view).items.map(\.snapshot.id)
+    return try RestorePlan(request, from: .init(snapshots: site.snapshots), in: site.view).items.map(\.source.id)
   }
 
   @Test mutating func scheduledChecksReadAllBackupDataInThirtyDays() throws {

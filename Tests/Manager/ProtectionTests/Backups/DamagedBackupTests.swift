@@ -26,7 +26,7 @@ import Testing
     change(&request)
     var listing = site.listing
     listing.unreadable = unreadable
-    return try RestorePlan(request, from: listing, in: site.view).items.map(\.snapshot.id).joined()
+    return try RestorePlan(request, from: listing, in: site.view).items.map(\.source.id).joined()
   }
 
   private func expired(on count: Double) throws -> [String] {

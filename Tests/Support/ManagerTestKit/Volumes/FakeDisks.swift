@@ -107,7 +107,7 @@ final class FakeDisks: Sendable {
 
     func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws -> [String] {
       if fetch.volume.path.isEmpty {
-        _ = try await importVolume(VolumeImport(fetch.volume)) { try await $0(Array(fetch.snapshot.id.utf8)) }
+        _ = try await importVolume(VolumeImport(fetch.volume)) { try await $0(Array(fetch.source.id.utf8)) }
       }
       try await begin("fetch")
       return []

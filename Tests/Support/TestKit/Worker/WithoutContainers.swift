@@ -15,7 +15,7 @@ extension WithoutContainers {
   package func lookUpTag(_ query: TagQuery, login: RegistryLogin?) throws -> TagAnswer { throw refusal }
   package func hasPlatform(of reference: String, login: RegistryLogin?) throws -> Bool { throw refusal }
   package func moveTag(to reference: String) throws { throw refusal }
-  package func cloneData(_ clones: [DataClone], maxFreeze: Duration) throws { throw refusal }
+  package func cloneData(_ clones: [DataClone], maxFreeze: Duration, yielding: [String]) throws { throw refusal }
   package func listeningPorts(of task: TaskID) -> Set<UInt16> { [] }
   package func guardReserve(from stack: String) throws { throw refusal }
 }

@@ -100,7 +100,7 @@ echo "  -- the disk"
 image busy one 'while sleep 0.02; do echo row >>/data/$((n += 1)) || echo failed; done & :'
 check "a stack that keeps writing" stack busy "$(compose_service busy 'volumes: [rows:/data]')" 'volumes: {rows: {}}'
 image busy filler 'busybox dd if=/dev/zero of=/data/blob bs=64k'
-check "an image that fills the disk is stopped" refuses 1 'down to its reserve' api stack update busy
+check "an image that fills the disk is stopped" refuses 1 'has run low' api stack update busy
 check "no live write has failed" lacks failed api service logs busy_busy
 backup_password
 quick_repository "$FLEET/repository"
@@ -111,7 +111,7 @@ check "a stack" stack large "$(compose_service large 'volumes: [rows:/data], x-w
   'volumes: {rows: {}}'
 check "with half of the disk" run large_large 'echo rows >/data/marker; busybox dd if=/dev/zero of=/data/blob bs=1M count=150'
 image large wrecker 'echo wrecked >/data/marker; busybox rm -f /data/blob; exit 1'
-check "has no room for a rehearsal" refuses 1 'add --no-rehearsal' api stack update large
+check "has no room for a rehearsal" refuses 1 '--no-copy large_rows' api stack update large
 check "without one the update warns, and goes on" refuses 1 'no copy of the data was kept' \
   api stack update large --no-rehearsal
 read -ra restore <<<"${last_output##*run: warren }"
