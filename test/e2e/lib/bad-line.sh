@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 # The host h1 behind a router whose line is slow, fails, and gets another address. Docker Hub is on the host hub.
 use fleet docker-hub
 

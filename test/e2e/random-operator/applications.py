@@ -68,7 +68,8 @@ case $QUERY_STRING in
   call=*) wget -qO- "http://${QUERY_STRING#*=}/cgi-bin/app?state" || exit ;;
   pinned=*)
     known=/dev/shm/$PROCESS.${QUERY_STRING#*=}
-    [ -s $known ] || wget -O /dev/null "http://${QUERY_STRING#*.}/" 2>&1 | busybox sed -n 's/.*(\\(.*\\)).*/\\1/p' >$known
+    [ -s $known ] || wget -O /dev/null "http://${QUERY_STRING#*.}/" 2>&1 |
+      busybox sed -n 's/.*(\\(.*\\)).*/\\1/p' >$known
     wget -qO- "http://$(cat $known)/cgi-bin/app?state" || exit ;;
   leak)
     while :; do

@@ -375,7 +375,7 @@ class Project:
         self.site.shell(f"on h1 mkdir /srv/copy{number}; on h1 cp -a {old} {new}")
         self.site.directories[self.name] = new
         refusal = self.site.run("compose", "up", "-d", project=self.name)
-        choices = []
+        choices: list[str] = []
         while refusal.status and (choice := re.search(r"add (--use-local) (\S+);", refusal.error)):
             if choice[2] in choices:
                 break
@@ -384,7 +384,9 @@ class Project:
         if refusal.status or not choices:
             raise Violation(f"rule 2: 'up' in a copy of {self.name} does not let the owner choose its data")
         self.site.shell(f"on h1 rm -r {old}")
-        self.up()
+        self.expect(self.releases())
+        self.note_files_sent()
+        self.note_deploy()
 
     # Backups
 

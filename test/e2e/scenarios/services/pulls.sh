@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # Pulls from a stand-in for Docker Hub: its allowance, failed pulls, a slow registry, and a bad line.
 use bad-line probes
-API=h1
+export API=h1
 bad_line_up
 require "a cluster begins" starts h1 cluster init --node-id h1
 project=$MACHINE/shop

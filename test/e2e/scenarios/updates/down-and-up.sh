@@ -8,12 +8,6 @@ require "a cluster" starts h1 cluster init --node-id h1
 require "a registry" registry_up h1
 # image VERSION [MIGRATION]
 image() { release "$MACHINE/web.tar" app:latest "$1" "${2:-:}; exec httpd -f -p 80 -h /www"; }
-# file [KEYS]
-file() {
-  compose h1:media "  app: {image: 127.0.0.1:5000/app, stop_grace_period: 0s, restart: always, secrets: [key],
-    volumes: [./data:/data, /srv/films:/films], healthcheck: {test: wget -qO- 127.0.0.1, interval: 1s}${1:+, $1}}" \
-    'secrets: {key: {file: key}}'
-}
 media() { on h1 env -C "${PROJECT:-/srv/media}" "$WARREN" compose "$@"; }
 state() { prints_words media_app 'echo $VERSION; cat /data/marker /films/marker /run/secrets/key' "$1"; }
 
@@ -21,7 +15,9 @@ image one
 put h1 media/key first
 put h1 films/marker film
 head -c 450M /dev/zero >"$(disk h1)/srv/films/film"
-file
+compose h1:media "  app: {image: 127.0.0.1:5000/app, stop_grace_period: 0s, restart: always, secrets: [key],
+    volumes: [./data:/data, /srv/films:/films], healthcheck: {test: wget -qO- 127.0.0.1, interval: 1s}}" \
+  'secrets: {key: {file: key}}'
 require "a stack" media up -d --wait
 mark media_app /data old
 address=$(virtual_ip media_app)
