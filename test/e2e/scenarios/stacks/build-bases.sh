@@ -40,6 +40,15 @@ echo own >"$PROJECT/version"
 in_project buildah build -q -t by-hand:1 . >/dev/null
 check "a base that was built by hand" builds by-hand:1
 check "wins over a stranger's" has_version own
+hub_publish library/renamed:1 stranger
+cli docker tag built renamed:1
+check "so does one that only the node has" refuses 1 'would pull another image' builds renamed:1
+
+mounts=$'base:1\nRUN --mount=type=bind,source=version,target=/v cat /v >/www/version'
+check "a step mounts a file" builds "$mounts" --network host
+echo changed >"$PROJECT/version"
+check "the file changes" builds "$mounts" --network host
+check "and the step runs again" has_version changed
 check "no file of the builder's configuration changed" test ! -e "$MACHINE/etc/upper/containers"
 check "a prune" cli docker builder prune --all --force
 check "leaves only that image" equal "$(on_host buildah images --json | jq -r '[.[].names[]] | join(" ")')" \
