@@ -178,7 +178,7 @@ extension ManagerAPI {
       $0.images = images.map { image in
         var wire = image.wire(on: node.id)
         if let record = records[Identifier(image.reference)], record.matches(image) {
-          wire.recordedAt = record.meta.createdAt.wire
+          wire.recordedAt = store.view.choiceTime(of: record).wire
           wire.isLocal = record.origin == .local
         }
         return wire

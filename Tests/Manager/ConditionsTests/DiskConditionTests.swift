@@ -49,6 +49,18 @@ import Testing
     return Conditions.find(inputs).contains { $0.id == failure.id && $0.isExplained }
   }
 
+  @Test(arguments: [(2 << 30, "warren volume delete --now"), (1 << 20, "du -ah /srv/films")] as [(Int64, String)])
+  mutating func adviceDiscardsSomethingLargeBeforeItTurnsToAMediaLibrary(trashBytes: Int64, advice: String) throws {
+    var faults = NodeFaults()
+    faults.isDiskLow = true
+    faults.largestItems = [DiskItem(.path, name: "/srv/films", id: "p"), DiskItem(.trash, name: "old", id: "v1")]
+    faults.largestItems[0].bytes = 1 << 40
+    faults.largestItems[1].bytes = trashBytes
+    try site.cluster.update { try NodeReports.record(faults, of: "n1", in: &$0) }
+    let conditions = Conditions.find(ConditionInputs(view: site.cluster.view, now: site.cluster.now))
+    #expect(conditions.first { $0.kind == "disk-low" }?.nextStep.contains(advice) == true)
+  }
+
   @Test mutating func aServiceDiskIsOneIncidentFromTheForecastUntilItHasRoom() throws {
     for state in [DiskFault.State.filling, .low, .full, nil] {
       try report(state)

@@ -375,14 +375,10 @@ class Project:
         self.site.shell(f"on h1 mkdir /srv/copy{number}; on h1 cp -a {old} {new}")
         self.site.directories[self.name] = new
         refusal = self.site.run("compose", "up", "-d", project=self.name)
-        choices: list[str] = []
-        while refusal.status and (choice := re.search(r"add (--use-local) (\S+);", refusal.error)):
-            if choice[2] in choices:
-                break
-            choices += choice.groups()
-            refusal = self.site.run("compose", "up", "-d", *choices, project=self.name)
-        if refusal.status or not choices:
+        choices = [word for choice in re.findall(r"(--use-local) ([^\s;]+)", refusal.error) for word in choice]
+        if not choices:
             raise Violation(f"rule 2: 'up' in a copy of {self.name} does not let the owner choose its data")
+        self.compose("up", "-d", *choices)
         self.site.shell(f"on h1 rm -r {old}")
         self.expect(self.releases())
         self.note_files_sent()

@@ -145,7 +145,8 @@ package nonisolated struct Warren_V1_Image: Sendable {
 
   package var inUse: Bool = false
 
-  /// In ListImages: when an administrator first loaded this name. Unset unless the image matches its record.
+  /// In ListImages: when an administrator first loaded this name, or a stack was last rolled back to this build. Unset
+  /// unless the image matches its record.
   package var recordedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
     get {_recordedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
     set {_recordedAt = newValue}

@@ -34,7 +34,8 @@ package struct ImageInventory {
     guard service.namesImage, let named = newestCopy(of: service.image), BuildName(build)?.mark != nil,
       let built = copies(of: build).min(by: { Timestamp(wire: $0.createdAt) < Timestamp(wire: $1.createdAt) })
     else { return false }
-    return named.digest != built.digest && Timestamp(wire: built.createdAt) < Timestamp(wire: named.createdAt)
+    let chosenAt = max(Timestamp(wire: built.createdAt), Timestamp(wire: built.recordedAt))
+    return named.digest != built.digest && chosenAt < Timestamp(wire: named.createdAt)
   }
 
   func lastBuild(deployed: Warren_V1_Service? = nil, where isWanted: (BuildName) -> Bool) -> String? {

@@ -16,9 +16,9 @@ extension ComposeService {
     let known = Self.extensionFields.map { key($0.name) } + [ComposeBackup.key, ComposeUpdate.key, "no_copy"]
     if let other = entries.first(where: { !known.contains(key($0.key)) }) { throw DocumentError.unknown(other, known) }
     if let entry = entries.first(where: { key($0.key) == "no_copy" }) {
-      spec.uncopiedTargets = try entry.value.texts().map(\.normalisedPath)
+      spec.uncopiedTargets = try entry.value.texts().map { $0.hasPrefix("/") ? $0.normalisedPath : $0 }
       if let other = spec.uncopiedTargets.first(where: { target in !volumes.contains { $0.mount.target == target } }) {
-        throw entry.value.error("the service mounts nothing at \(other); list targets of its volumes, such as /media")
+        throw entry.value.error("the service mounts nothing at \(other); list paths in the container, such as /media")
       }
     }
     for field in Self.extensionFields {

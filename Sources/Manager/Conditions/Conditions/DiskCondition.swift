@@ -25,12 +25,15 @@ enum DiskCondition {
 
   private static func advice(for node: ClusterNode, isFull: Bool, in view: StoreView) -> String {
     let faults = node.reportedFaults
-    let item = faults.largestItems.first { remedy(for: $0, on: node.id, in: view) != nil }
+    let items = faults.largestItems.filter { remedy(for: $0, on: node.id, in: view) != nil }
+    // A media library is the largest item on most disks that have one, and seldom why they have filled.
+    let significant = min((items.first?.bytes ?? 0) / 4, 1 << 30)
+    let item = items.first { $0.isDisposable && $0.bytes >= significant && !faults.lacksInodes } ?? items.first
     let advice = item.flatMap { remedy(for: $0, on: node.id, in: view) } ?? "free space on \(node.id)"
     let own = faults.disks.filter(\.isOwn)
     guard let disk = own.first(where: { $0.directory == item?.disk }) ?? own.first, let note = snapshotNote(for: disk)
     else { return advice }
-    guard isFull, let item, [.container, .log, .trash, .image].contains(item.kind) else { return advice + note }
+    guard isFull, let item, item.isDisposable else { return advice + note }
     // Preallocation reserves nothing on this file system, so Warren's commands cannot store their changes.
     return "Warren cannot remove anything from a full \(disk.fileSystem) disk, so first empty a large file on "
       + "\(node.id) with 'truncate -s 0 FILE'" + (item.path.isEmpty ? "" : " ('du -ah \(item.path)' lists some)")
@@ -135,6 +138,9 @@ enum DiskCondition {
 }
 
 extension DiskItem {
+  /// Whether a command of Warren frees it, without touching data in use.
+  fileprivate var isDisposable: Bool { [.container, .log, .trash, .image].contains(kind) }
+
   fileprivate var title: String {
     switch kind {
     case .image: "image \(name)"

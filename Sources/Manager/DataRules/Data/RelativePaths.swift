@@ -48,6 +48,7 @@ package struct RelativePaths {
     let known = uses.filter { lookup.find(for: $0, in: view) != nil }
     let unknown = uses.filter { lookup.find(for: $0, in: view) == nil }
     let found = unknown.reversed().filter { stray(of: $0, in: view) != nil }
+    var directory = ProjectDirectory()
     for use in known + found + unknown.filter({ stray(of: $0, in: view) == nil }) {
       if let (record, subpath) = lookup.borrowedRecord(for: use, in: transaction.view) {
         // The path stays out of `resolved`, because the client must send no files into another project's data.
@@ -68,7 +69,7 @@ package struct RelativePaths {
           "\(use.text) is \(record.placeText), which its constraints exclude; nothing was changed; "
             + "change them, or deploy from an allowed node with --use-local \(use.origin.path)")
       }
-      try ProjectDirectory.requireEvidentData(of: use, in: record, at: subpath, specs: specs, plan, transaction.base)
+      directory.examine(use, in: record, at: subpath, specs: specs, plan, transaction.base)
       resolved += rewrite(use, as: record, subpath: subpath, in: &specs[use.service])
       for (other, _) in lookup.foreignRecords(of: use, in: transaction.view) where !other.overlaps(record) {
         let advice = other.isPath ? "mount it by its absolute path" : "mount that as an external volume"
@@ -77,6 +78,7 @@ package struct RelativePaths {
       }
       if record.labels[Self.nestsLabel] != nil { nest(in: use, of: &specs[use.service], transaction.view) }
     }
+    try directory.requireEvidentData()
     findings += uses.flatMap { [lookup] in lookup.separatePaths(inside: $0, in: transaction.view) }
   }
 

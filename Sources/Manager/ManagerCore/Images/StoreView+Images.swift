@@ -17,6 +17,14 @@ extension StoreView {
     return images[Identifier("\(name)@\(digest)")] ?? (named?.origin == .registry ? nil : named)
   }
 
+  /// When the image was loaded, or for a build, when a stack last returned to it. `up` runs the build with the latest
+  /// time, so a rollback outranks the build that it rejected.
+  package func choiceTime(of record: ImageRecord) -> Timestamp {
+    guard BuildName(record.id.rawValue) != nil else { return record.meta.createdAt }
+    let rollbacks = stackDeploys.filter { $0.restores != nil && $0.images.values.contains(record.id.rawValue) }
+    return rollbacks.map(\.meta.createdAt).reduce(record.meta.createdAt, max)
+  }
+
   /// Returns the record with this name, and the records of earlier images that had the name.
   package func imageRecords(named image: String) -> [ImageRecord] {
     guard !images.isEmpty, let name = try? ImageReference(image).description else { return [] }

@@ -43,6 +43,12 @@ extension StoreView {
     spec.stack.flatMap(stack)?.downServices.first { $0.name == spec.name }
   }
 
+  /// The specs that the stack's services had when `compose down` deleted them.
+  package func downSpecs(ofStack name: String?) -> [ServiceSpec] {
+    guard let stack = name.flatMap(stack), !stack.downServices.isEmpty else { return [] }
+    return currentDeploy(of: stack)?.services.filter { downService($0) != nil } ?? []
+  }
+
   package func contains(_ object: ObjectName) -> Bool {
     switch object.kind {
     case .service: service(named: object.name) != nil

@@ -17,9 +17,14 @@ struct RollbackChoice {
     self.stack = stack
     self.view = view
     uncopied = UncopiedData(ofStack: stack, in: view)
-    let names = checkpoint.copies.map(\.volume) + checkpoint.uncovered
-    let records = view.volumes.filter { names.contains($0.name) || names.contains($0.backupName) }
-    try UncopiedData.require(request.kept + request.replaced, among: records, ofStack: stack)
+    let names = checkpoint.copies.map(\.volume)
+    let copied = view.volumes.filter { names.contains($0.name) }
+    let uncovered = view.volumes.filter { checkpoint.uncovered.contains($0.backupName) }
+    try UncopiedData.require(request.kept + request.replaced, among: copied + uncovered, ofStack: stack)
+    if let record = uncovered.first(where: { $0.isNamed(among: request.replaced, inStack: stack) }) {
+      throw WarrenError(
+        .failedPrecondition, "\(record.pathOrName) has no copy; nothing was changed; leave it out of --replace")
+    }
   }
 
   /// Nil if the record's data returns.

@@ -11,7 +11,8 @@ struct UncopiedData {
   /// - Parameter names: the volumes and paths that the command leaves out.
   init(ofStack stack: String, naming names: [String] = [], in view: StoreView) {
     let resolver = MountResolver(view)
-    for service in view.services(ofStack: stack) {
+    let down = view.downSpecs(ofStack: stack).map { ClusterService(id: ServiceID($0.name), spec: $0) }
+    for service in view.services(ofStack: stack) + down {
       for data in resolver.data(of: service) {
         if data.record.isNamed(among: names, inStack: stack) { reasons[data.record.id] = "--no-copy names it" }
         if service.spec.uncopiedTargets.contains(data.target) { reasons[data.record.id] = "it is in 'no_copy'" }
@@ -59,7 +60,8 @@ extension ClusterVolume {
   func isNamed(among names: [String], inStack stack: String) -> Bool {
     names.contains { text in
       if text.hasPrefix("/") { return hostPath == text.normalisedPath }
-      return [text, "\(stack)_\(text)"].contains(name) || [text, "./\(text)"].contains(origin?.path)
+      let path = text.hasSuffix("/") ? String(text.dropLast()) : text
+      return [text, "\(stack)_\(text)"].contains(name) || [path, "./\(path)"].contains(origin?.path)
     }
   }
 }

@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import ManagerCore
 import OCI
 import WarrenProto
 
@@ -31,8 +32,8 @@ struct DeployIntent: Sendable {
         service.spec.task = old.spec.task
         service.relativeMounts = []
       } else {
-        deploy.remarks += try adapt(
-          &service.spec, replacing: old?.spec ?? Self.spec(ofDown: service.spec, in: view), in: view)
+        let earlier = old?.spec ?? view.downSpecs(ofStack: service.spec.stack).first { $0.name == service.spec.name }
+        deploy.remarks += try adapt(&service.spec, replacing: earlier, in: view)
         changing.append(service.spec.task)
       }
       deploy.services[index] = service
@@ -53,12 +54,6 @@ struct DeployIntent: Sendable {
         try ControlRules.control(new, .start, grace: nil, now: now, in: &transaction)
       }
     }
-  }
-
-  /// The spec that the service had when `compose down` deleted it.
-  private static func spec(ofDown service: ServiceSpec, in view: StoreView) -> ServiceSpec? {
-    guard view.downService(service) != nil, let stack = service.stack.flatMap(view.stack) else { return nil }
-    return view.currentDeploy(of: stack)?.services.first { $0.name == service.name }
   }
 
   private func adapt(

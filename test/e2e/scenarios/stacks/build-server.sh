@@ -83,6 +83,9 @@ check "clears them" lacks 'shop-proxy\|own-proxy\|fedora' on_host "$builder" ima
 check "and keeps what another built" says "${others:0:12}" on_host "$builder" images
 check "a rollback" cli stack rollback shop --timeout 1m
 check "still finds its image" serves two cache
+check "down" compose down
+check "and up" compose up -d
+check "keep it" serves two cache
 
 echo "  -- a base that a sibling builds"
 cat >>"$PROJECT/compose.yaml" <<'END'

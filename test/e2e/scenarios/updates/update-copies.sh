@@ -36,6 +36,13 @@ write_all new
 check "the file leaves the photos out, and adds a service" stack home \
   "${app%\}}, x-warren: {no_copy: [/photos]}}" "$(compose_service side)" \
   '  later: {image: 127.0.0.1:5000/app, stop_grace_period: 0s}' 'volumes: {db: {}}'
+check "the stack goes down" api compose -f /srv/home/compose.yaml down
+check "and still leaves them out" refuses_matching 1 '/srv/photos stays.*no_copy' \
+  api stack rollback home --with-data </dev/null
+check "it comes up" api compose -f /srv/home/compose.yaml up -d --wait
+compose h1:typo "$(compose_service app 'volumes: [./data:/media, ./db:/data], x-warren: {no_copy: [./data]}')"
+check "no_copy does not take a host's path for a target" refuses 2 'mounts nothing at ./data' \
+  api compose -f /srv/typo/compose.yaml up -d
 check "a mistyped name is refused" refuses 2 'is no volume or path' \
   api stack rollback home --with-data --keep /srv/shore --yes
 check "the question" refuses 1 --yes api stack rollback home --with-data --keep /srv/share </dev/null
@@ -51,6 +58,17 @@ check "its undo" api "${undo[@]}" --yes
 check "works" state 'two new new new new'
 require "no more backups" api backup delete local
 require "the stack is deleted" api stack delete home
+
+echo "  -- a copied project"
+require "a stack" stack site "$(compose_service app 'volumes: [./data:/data, ./more:/more]')" \
+  "$(compose_service side 'volumes: [./side:/data]')"
+mark site_app /data rows && mark site_app /more rows && mark site_side /data rows
+require "is stopped" api compose -f /srv/site/compose.yaml stop
+mkdir "$(disk h1)/srv/other" && cp -a "$(disk h1)/srv/site" "$(disk h1)/srv/other"
+copy() { api compose -f /srv/other/site/compose.yaml "$@"; }
+check "one service starts in a copy" copy up -d --use-local ./side side
+check "the other still has to choose" refuses 1 'add --use-local ./data --use-local ./more;' copy up -d
+require "the stack is deleted" api stack delete site
 
 echo "  -- copies on a small disk"
 image notes one
