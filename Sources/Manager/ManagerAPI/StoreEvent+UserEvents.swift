@@ -20,7 +20,7 @@ extension StoreEvent {
       case .network(let old?, nil): [.make(.network, "removed", id: old.id.rawValue, name: old.name)]
       case .volume(let old, let new): Self.events(of: old, new)
       case .stackDeploy(nil, let new?): [.make(new)]
-      case .stack(let old?, nil): [.make(.stack, "removed", id: old.name)]
+      case .stack(let old?, let new): Self.events(of: old, new)
       case .image(nil, let new?): [.make(.image, "loaded", id: new.id.rawValue, node: new.nodes.first)]
       case .image(let old?, nil): [.make(.image, "removed", id: old.id.rawValue, message: "no node has a copy")]
       case .operation(let old, let new?) where old?.state != new.state: [.make(new)]
@@ -34,6 +34,14 @@ extension StoreEvent {
       if event.caller.isEmpty { event.caller = caller }
       return event
     }
+  }
+
+  /// The record of a stack that is down remains, and an `up` with the same files adds no deploy to it.
+  private static func events(of old: ClusterStack, _ new: ClusterStack?) -> [Warren_V1_Event] {
+    func exists(_ stack: ClusterStack) -> Bool { stack.deleting || !stack.members.isEmpty }
+    guard let new, exists(new) else { return exists(old) ? [.make(.stack, "removed", id: old.name)] : [] }
+    guard new.downDeploy < old.downDeploy, new.deploys.last == old.downDeploy else { return [] }
+    return [.make(.stack, "deployed", id: new.name, message: "deploy \(old.downDeploy) again")]
   }
 
   private static func events(of old: ClusterService?, _ new: ClusterService?) -> [Warren_V1_Event] {

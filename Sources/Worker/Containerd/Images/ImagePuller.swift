@@ -41,8 +41,8 @@ struct ImagePuller: Sendable {
         prepared.isPulled = true
         meter.say("pulled \(reference)")
         return prepared
-      } catch let error as WarrenError where error.cause is ContentRefused {
-        // Discard what has arrived, or it would keep the disk full for as long as the pull is retried.
+      } catch let error as WarrenError where error.cause is ContentRefused || error.cause is PlatformMismatch {
+        // Discard what has arrived. It is of no use on this node, or would keep the disk full while the pull is retried.
         try? await installer.leases.removeDownloads(of: documents.root.digest)
         for blob in documents.blobs {
           await content.abort(Ingest.reference(for: blob), of: blob.digest, unlessWrittenIn: turns)

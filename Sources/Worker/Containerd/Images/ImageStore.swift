@@ -31,7 +31,7 @@ package actor ImageStore {
   }
 
   /// Removes leases left by earlier pulls and loads, because the process was killed or containerd was unreachable.
-  package func removeLeftovers() async throws { try await leases.removeLeftovers() }
+  package func removeLeftovers() async throws { try await leases.removeLeftovers(names) }
 
   /// Returns the image, and pulls it if this node lacks it. Concurrent callers share one pull of an image, which
   /// continues if one caller is cancelled.

@@ -82,8 +82,13 @@ struct Leases: Sendable {
   }
 
   /// Removes the leases left by a killed process, and those whose earlier removal failed.
-  func removeLeftovers() async throws {
+  /// - Parameter names: an image that has a name is complete, so its download has nothing to resume.
+  func removeLeftovers(_ names: ImageNames) async throws {
     for lease in try await idle(.image) { await delete(lease.id, collect: true) }
+    for lease in try await idle(.download)
+    where try await names.all().contains(where: { "\($0.target.digest)" == lease.labels[Self.imageLabel] }) {
+      await delete(lease.id, collect: false)
+    }
   }
 
   /// Removes the leases of failed pulls, with the content that only they hold.

@@ -40,9 +40,9 @@ import Testing
   }
 
   @Test(arguments: [BackupPolicy.Method.off, .copy])
-  mutating func aPathThatOptsOutOrIsSavedIsNotNamedAndNorIsOneInsideIt(method: BackupPolicy.Method) throws {
+  mutating func aPathInsideAnotherIsNamedUnlessThatOneIsSaved(method: BackupPolicy.Method) throws {
     site.run("app", ["/srv/files:/files", "/srv/files/new:/new"]) { $0.backups = ["/files": BackupPolicy(method)] }
-    #expect(try leftOut().isEmpty)
+    #expect(try leftOut().map { $0.contains("/srv/files/new:") } == (method == .off ? [true] : []))
   }
 
   @Test mutating func aBackupOfEverythingNamesAStackThatNoDestinationCovers() throws {

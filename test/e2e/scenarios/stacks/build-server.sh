@@ -83,9 +83,17 @@ check "clears them" lacks 'shop-proxy\|own-proxy\|fedora' on_host "$builder" ima
 check "and keeps what another built" says "${others:0:12}" on_host "$builder" images
 check "a rollback" cli stack rollback shop --timeout 1m
 check "still finds its image" serves two cache
-check "down" compose down
+edit three cache 1
+check "the project goes down" compose down
 check "and up" compose up -d
-check "keep it" serves two cache
+check "with that build" serves two cache
+check "a new build" compose up -d --build
+check "is rolled back" cli stack rollback shop --timeout 1m
+check "the next up" compose up -d
+check "does not return to it" serves two cache
+check "until it is built again" compose build
+check "and deployed" compose up -d
+check "as the application shows" serves three cache
 
 echo "  -- a base that a sibling builds"
 cat >>"$PROJECT/compose.yaml" <<'END'

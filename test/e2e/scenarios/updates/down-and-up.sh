@@ -36,6 +36,7 @@ check "nor in a condition" status_holds '.conditions == null'
 put h1 media/key second
 check "it comes up" media up -d --wait
 check "with the same image" state 'two new film second'
+check "which is an event" says 'deploy 2 again' api events --since 1h --kind stack
 check "and address" equal "$(virtual_ip media_app)" "$address"
 
 put h1 films/marker later

@@ -41,7 +41,7 @@ check "and still leaves them out" refuses_matching 1 '/srv/photos stays.*no_copy
   api stack rollback home --with-data </dev/null
 check "it comes up" api compose -f /srv/home/compose.yaml up -d --wait
 compose h1:typo "$(compose_service app 'volumes: [./data:/media, ./db:/data], x-warren: {no_copy: [./data]}')"
-check "no_copy does not take a host's path for a target" refuses 2 'mounts nothing at ./data' \
+check "no_copy does not take a host's path for a target" refuses 1 'mounts nothing at ./data' \
   api compose -f /srv/typo/compose.yaml up -d
 check "a mistyped name is refused" refuses 2 'is no volume or path' \
   api stack rollback home --with-data --keep /srv/shore --yes
@@ -93,8 +93,9 @@ require "the stack is deleted" api stack delete large
 echo "  -- a boot"
 image db one 'sleep 8'
 image web one 'if wget -qO /dev/null db; then echo after; else echo before; fi >>/log/starts'
-require "this host has no /etc/timezone" on h1 sh -c 'mkdir /tmp/upper /tmp/work &&
-  mount -t overlay -o lowerdir=/etc,upperdir=/tmp/upper,workdir=/tmp/work overlay /etc && rm -f /etc/timezone'
+mkdir -p "$FLEET"/etc/{upper,work}
+require "this host has no /etc/timezone" on h1 sh -ec '
+  mount -t overlay -o "lowerdir=/etc,upperdir=$0/upper,workdir=$0/work" overlay /etc; rm -f /etc/timezone' "$FLEET/etc"
 check "a stack that mounts it starts" stack shop \
   "$(compose_service db 'healthcheck: {test: wget -qO- 127.0.0.1, interval: 1s, retries: 30}')" \
   "$(compose_service web 'volumes: [log:/log, /etc/timezone:/etc/timezone:ro],
