@@ -67,7 +67,8 @@ struct RegistryFailure: Error {
       case 500...: (.unavailable, "Try again later.")
       default: (.internalError, "Check the image's name and the registry.")
       }
-    let transient = status.code == 429 || status.code == 408 || (status.code >= 500 && status.code != 501)
+    // 416 answers a resumed download if the server has only a part of the blob, as a mirror may while it fills.
+    let transient = [408, 416, 429].contains(status.code) || (status.code >= 500 && status.code != 501)
     return RegistryFailure(
       error: WarrenError(code, "\(said). \(advice)"), isTransient: transient, retryAfter: retryAfter,
       mayBeOutage: (502...504).contains(status.code))
