@@ -47,12 +47,10 @@ hub_forget() { : >"$HUB/requests" && : >"$HUB/bytes"; }
 hub_manifest_gets() { grep -c '^GET .*/manifests/.* 200$' "$HUB/requests" || true; }
 hub_bytes() { awk '{ sum += $1 } END { print sum + 0 }' "$HUB/bytes"; }
 hub_has_sent() { [ "$(hub_bytes)" -ge "$1" ]; }
+hub_manifest() { cat "$HUB/blobs/$(jq -r '.manifests[0].digest' "$HUB/blobs/$(<"$HUB/tags/$1")")"; }
 # hub_size REPOSITORY:TAG: the bytes of its configuration and layers.
-hub_size() {
-  local manifest
-  manifest=$(jq -r '.manifests[0].digest' "$HUB/blobs/$(<"$HUB/tags/$1")")
-  jq '[.config, .layers[] | .size] | add' "$HUB/blobs/$manifest"
-}
+hub_size() { hub_manifest "$1" | jq '[.config, .layers[] | .size] | add'; }
+hub_largest_layer() { hub_manifest "$1" | jq '[.layers[].size] | max'; }
 # hub_sent_at_most PERCENT REPOSITORY:TAG: of that image's size.
 hub_sent_at_most() {
   echo "sent $(hub_bytes) bytes for an image of $(hub_size "$2")"

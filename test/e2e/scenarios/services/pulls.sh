@@ -77,9 +77,11 @@ check "a pull fails in its last large layer" refuses 7 403 api image pull large:
 ends KILL h1
 require "the daemon starts again" starts h1 start
 rm "$HUB/cut"
+# Count anew: what was in flight when a connection broke has been sent, but never arrived.
+hub_forget
 check "the next pull succeeds" eventually 30 api image pull large:1
-check "and fetches no manifest again" equal "$(hub_manifest_gets)" 2
-check "nor any layer" hub_sent_at_most 100 library/large:1
+check "and fetches no manifest again" equal "$(hub_manifest_gets)" 0
+check "and only the rest of that layer" equal "$(hub_bytes)" $(($(hub_largest_layer library/large:1) - 3000000))
 
 hub_publish library/large:2 two 1 4
 echo 3000000 >"$HUB/cut"
