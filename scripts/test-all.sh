@@ -76,6 +76,7 @@ for part in $all; do
       need_release
       step compose-docker test/comparison/run.sh docker
       step compose-warren test/comparison/run.sh bin/warren
+      step compose-seeds test/comparison/seeds.sh bin/warren "$seed" $((seed + 1))
       for store in containerd classic; do
         step "compose-builds-$store" env BUILDER=docker DOCKER_STORE=$store \
           test/comparison/run.sh bin/warren test/comparison/builds/*

@@ -59,14 +59,14 @@ def write_files(text: str, project: Path) -> None:
     (project / "out").chmod(0o777)
 
 
-def run(command: str, side: str, project: Path) -> list[str]:
+def run(command: str, side: str, project: Path, expected: str = "") -> list[str]:
     """Returns the command's standard output and exit status as lines. Its standard error goes to ours."""
     print(f"$ {command}", flush=True)
     script = f'source "$0/shared.sh"; source "$0/{side}.sh"; {command}'
     result = subprocess.run(
         ["timeout", str(STEP_SECONDS), "bash", "-o", "pipefail", "-c", script, HERE / "commands"],
         cwd=project,
-        env={**os.environ, "PROJECT": project.name},
+        env={**os.environ, "PROJECT": project.name, "EXPECTED": expected},
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         text=True,
@@ -93,6 +93,7 @@ def main() -> None:
     parser.add_argument("mode", choices=["docker", "warren", "record"])
     parser.add_argument("case", type=Path)
     parser.add_argument("project", type=Path, help="if it exists, the case continues after its step 'reboot'")
+    parser.add_argument("--stop", action="store_true", help="after a failure, run only the last step")
     args = parser.parse_args()
     side = "docker" if args.mode == "record" else args.mode
     files, session = args.case.read_text().split(SESSION)
@@ -107,7 +108,9 @@ def main() -> None:
     for step in steps[first:]:
         if step.command == "reboot":
             break
-        output = run(step.command, side, args.project)
+        if failed and args.stop and step is not steps[-1]:
+            continue
+        output = run(step.command, side, args.project, "" if args.mode == "record" else "\n".join(step.docker))
         if args.mode == "record":
             step.docker = output
         elif found := problems(step, side, output):

@@ -26,6 +26,18 @@ echo ready
 sleep 3600 &
 wait
 END
+# The program of the seeded comparison. It counts its starts, and serves the value of WHO.
+install /dev/stdin "$root/bin/witness" <<'END'
+#!/bin/sh
+trap 'exit 0' TERM INT
+trap 'exit 1' USR1
+echo >>/tmp/starts
+echo "$WHO" >/www/index.html
+httpd -h /www || exit
+echo "$WHO is ready"
+sleep 3600 &
+wait
+END
 musl-gcc -static -o "$root/bin/euid" "$(dirname "$0")/tools.c"
 for tool in udp-echo docker-request; do cp "$root/bin/euid" "$root/bin/$tool"; done
 chmod 4755 "$root/bin/euid"
@@ -33,7 +45,7 @@ chmod 4755 "$root/bin/euid"
 image() { "$(dirname "$0")/../../scripts/oci-image.sh" "$root" "$out/$1.tar" "$1:1" "$2"; }
 image box '{"Cmd":["serve"]}'
 image preset '{"Entrypoint":["serve","entrypoint"],"Cmd":["command"],"User":"app","WorkingDir":"/www",
-  "Env":["PATH=/bin","A=image","B=image"],"Volumes":{"/seed":{}}}'
+  "Env":["PATH=/bin","A=image","B=image"],"Labels":{"maker":"image"},"ExposedPorts":{"80/tcp":{}},"Volumes":{"/seed":{}}}'
 image checked '{"Cmd":["serve"],"Healthcheck":{"Test":["CMD-SHELL","echo >>/out/checks; test -e /out/ready"],
   "Interval":1000000000,"Retries":2}}'
 image hourly '{"Cmd":["serve"],"Healthcheck":{"Test":["CMD-SHELL","echo >>/out/checks"],"Interval":3600000000000}}'

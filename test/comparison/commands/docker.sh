@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The commands of a case, on Docker Compose.
 # shellcheck disable=SC2034 # for shared.sh
-COMPOSE=(docker-compose)
+COMPOSE=(docker-compose) DOCKER=(docker)
 
 long_config() { docker-compose config "$@"; }
 up() {

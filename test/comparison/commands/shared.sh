@@ -36,3 +36,36 @@ replaced() {
 }
 
 push_image() { "$(dirname "${BASH_SOURCE[0]}")/../../e2e/helpers/push-image.sh" "$@"; }
+
+# The commands below are for containers that run the program `witness`, with PROJECT and WHO set. See witnesses.py.
+witnesses() { "$(dirname "${BASH_SOURCE[0]}")/witnesses.py" "$@"; }
+observe() { witnesses observe "${DOCKER[@]}"; }
+# signal WHO SIGNAL: from outside, as when the program crashes or ends by itself.
+signal() { witnesses signal "$@"; }
+
+# has_ended_or_runs PID WHO...
+has_ended_or_runs() { ! kill -0 "$1" 2>/dev/null || witnesses run "${@:2}"; }
+
+# in_terminal WHO ARGUMENT...: runs that docker command as in another terminal, until WHO runs or the command has ended.
+in_terminal() {
+  witnesses run "$1" && return
+  setsid "${DOCKER[@]}" "${@:2}" >out/terminal 2>&1 &
+  eventually has_ended_or_runs $! "$1"
+  kill -0 $! 2>/dev/null || wait $!
+}
+
+# interrupt 'WHO...' ARGUMENT...: runs that compose command, and presses Ctrl-C once these run and it has been silent.
+interrupt() {
+  local who size=0
+  read -ra who <<<"$1"
+  # Without job control, a command in the background ignores SIGINT.
+  set -m
+  "${COMPOSE[@]}" "${@:2}" >out/terminal 2>&1 &
+  set +m
+  eventually has_ended_or_runs $! "${who[@]}"
+  eventually test -s out/terminal
+  until [ "$size" = "$(wc -c <out/terminal)" ]; do size=$(wc -c <out/terminal) && sleep 2; done
+  cat out/terminal >&2
+  kill -INT $! 2>/dev/null
+  wait $!
+}

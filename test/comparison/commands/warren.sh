@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The commands of a case, on Warren.
 # shellcheck disable=SC2034 # for shared.sh
-COMPOSE=("$WARREN" compose)
+COMPOSE=("$WARREN" compose) DOCKER=("$WARREN" docker)
 
 docker() { "$WARREN" docker "$@"; }
 long_config() { docker compose config "$@"; }
