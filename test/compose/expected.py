@@ -399,6 +399,7 @@ def spec(key: str, service: Json, config: Json) -> Json:
         "rollback": update_policy(deploy.get("rollback_config", {})),
         "startsAfter": [f"p_{name}" for name in after],
         "startsAfterStart": [f"p_{name}" for name in awaited(service, "service_started") if name in after],
+        "restartsWith": [f"p_{name}" for name in after if service["depends_on"][name].get("restart")],
         "startsAfterCompletion": [f"p_{name}" for name in awaited_jobs(service)],
         "task": {
             "container": container(key, service, config),

@@ -22,7 +22,6 @@ NO_EFFECT = {
     *below("services.*", "annotations attach cgroup cpu_count cpu_percent develop external_links isolation"),
     *below("services.*", "mem_swappiness pull_refresh_after runtime userns_mode"),
     *below("services.*.build", "cache_from cache_to isolation platforms provenance sbom tags"),
-    *below("services.*.depends_on.*", "restart"),
     *below("services.*.deploy.resources.reservations", "devices.capabilities"),
     *below("services.*.logging", "driver options.compress"),
     *below("services.*.networks.*", "driver_opts priority"),

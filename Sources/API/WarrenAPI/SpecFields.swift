@@ -30,7 +30,7 @@ package enum SpecFields {
     "log_max_files": "logging.options.max-file", "log_tag": "logging.options.tag", "readiness": "healthcheck",
     "image_check_timings": "healthcheck", "placement": "deploy.placement", "update": "deploy.update_config",
     "rollback": "deploy.rollback_config", "replicated": "deploy", "starts_after": "depends_on",
-    "starts_after_start": "depends_on.service_started",
+    "starts_after_start": "depends_on.service_started", "restarts_with": "depends_on.restart",
     "starts_after_completion": "depends_on.service_completed_successfully", "backups": "x-warren.backup",
     "standbys": "x-warren.standby", "image_updates": "x-warren.update", "schedule": "x-warren.schedule",
     "https": "x-warren.https", "http": "x-warren.http", "mounts": "volumes", "restart": "deploy.restart_policy",

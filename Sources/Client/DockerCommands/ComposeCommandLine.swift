@@ -6,10 +6,9 @@ import CommandKit
 enum ComposeCommandLine {
   /// The Compose commands that Warren lacks, each with its nearest alternative.
   private static let alternatives = [
-    "attach": "compose logs -f", "events": "events -f", "pause": "compose stop",
-    "scale": "compose up -d --scale SERVICE=N", "stats": "stats",
-    "unpause": "compose start", "volumes": "volume list", "wait": "compose up --exit-code-from SERVICE",
+    "attach": "compose logs -f", "events": "events -f", "pause": "compose stop", "unpause": "compose start",
     "watch": "compose up -d --build", "export": "compose cp SERVICE:/ -", "push": "compose build",
+    "commit": "compose build", "publish": "compose config",
   ]
 
   private struct LeadingOptions: ParsableArguments {

@@ -10,14 +10,29 @@ package enum DockerCommandLine {
   private static let synonyms = [
     ["container", "ls"]: ["ps"], ["container", "list"]: ["ps"], ["image", "ls"]: ["images"],
     ["image", "list"]: ["images"], ["image", "rm"]: ["rmi"], ["image", "pull"]: ["pull"],
-    ["image", "build"]: ["build"], ["image", "tag"]: ["tag"],
+    ["image", "build"]: ["build"], ["image", "tag"]: ["tag"], ["image", "load"]: ["load"],
     ["image", "inspect"]: ["inspect", "--type=image"], ["container", "inspect"]: ["inspect", "--type=container"],
     ["system", "info"]: ["info"], ["buildx", "build"]: ["build"], ["builder", "build"]: ["build"],
     ["buildx", "prune"]: ["builder", "prune"],
   ]
 
+  /// The Docker commands that Warren lacks, each with what to do instead.
+  private static let alternatives = [
+    "attach": "use 'warren docker logs -f', or 'warren docker exec -it'",
+    "commit": "put the changes into a Dockerfile, and use 'warren docker build'",
+    "save": "nodes copy images from each other; for an archive, use 'skopeo copy' or your builder",
+    "push": "nodes copy built images from each other; for a registry, use your builder",
+    "export": "use 'warren docker cp CONTAINER:/ -'", "events": "use 'warren events -f'",
+    "pause": "use 'warren docker stop', which keeps the container's files", "unpause": "use 'warren docker start'",
+    "update": "use 'warren service update'", "swarm": "use 'warren cluster'", "stack": "use 'warren stack'",
+    "service": "use 'warren service'", "node": "use 'warren node'", "secret": "use 'warren secret'",
+    "config": "use 'warren config'",
+  ]
+
   /// Docker's alternative spellings of `run` options. In other commands `-h` asks for help.
-  private static let runSpellings = ["-h": "--hostname", "--net": "--network", "--net-alias": "--network-alias"]
+  private static let runSpellings = [
+    "-h": "--hostname", "--net": "--network", "--net-alias": "--network-alias", "--dns-opt": "--dns-option",
+  ]
 
   /// Returns the arguments, with the matching subcommand prepended if Warren was run as `docker` or `docker-compose`.
   package static func arguments(of commandLine: [String]) -> [String] {
@@ -47,14 +62,16 @@ package enum DockerCommandLine {
       guard let child = command.subcommand(named: word) else {
         let group = "warren \(path.joined(separator: " "))"
         let name = String(word.prefix { $0 != "=" }).clipped(toBytes: 24).quoted
-        throw WarrenError(.invalidArgument, "'\(group)' does not support \(name); see '\(group) --help'")
+        let advice = alternatives[word] ?? "see '\(group) --help'"
+        throw WarrenError(.invalidArgument, "'\(group)' does not support \(name); \(advice)")
       }
       command = child
       path.append(word)
     }
     var table = try FlagTable(command, path: "warren \(path.joined(separator: " "))", for: words)
-    for (spelling, name) in runSpellings where path.last == "run" { table.add(spelling, for: name) }
-    return try path + table.normalized(words, endsAtArgument: path.last == "exec" || path.last == "run")
+    let makesContainer = command == DockerRun.self || command == DockerCreate.self
+    for (spelling, name) in runSpellings where makesContainer { table.add(spelling, for: name) }
+    return try path + table.normalized(words, endsAtArgument: makesContainer || command == DockerExec.self)
   }
 
   private static func compose(_ words: [String]) throws -> [String] {
@@ -71,6 +88,7 @@ package enum DockerCommandLine {
   package static func exitCode(for code: Int32, of arguments: [String]) -> Int32 {
     guard arguments.first == "docker" || arguments.first == "compose" else { return code }
     let status = ComposeCommandLine.exitCode(for: code)
-    return status == ExitCodes.failed && arguments.starts(with: ["docker", "run"]) ? 125 : status
+    let isRun = arguments.starts(with: ["docker", "run"]) || arguments.starts(with: ["docker", "container", "run"])
+    return status == ExitCodes.failed && isRun ? 125 : status
   }
 }

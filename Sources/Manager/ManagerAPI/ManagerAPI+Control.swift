@@ -21,10 +21,14 @@ extension ManagerAPI {
     if let grace, grace < .zero || grace > .seconds(24 * 3600) {
       throw WarrenError(.invalidArgument, "the stop timeout is out of range; nothing was changed; use 0s to 24h")
     }
+    if !request.signal.isEmpty, !LinuxNames.isSignal(request.signal) {
+      throw WarrenError(.invalidArgument, "unknown signal \(request.signal.quoted); use for example SIGINT")
+    }
     try await once("ControlServices", request.requestID) { transaction in
       for name in request.services {
         try ControlRules.control(
-          try transaction.view.findService(name), action, grace: grace, now: store.now(), in: &transaction)
+          try transaction.view.findService(name), action, grace: grace, signal: request.signal, now: store.now(),
+          in: &transaction)
       }
       return ""
     }

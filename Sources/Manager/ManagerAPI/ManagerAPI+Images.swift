@@ -176,7 +176,7 @@ extension ManagerAPI {
     let records = store.view.images
     return .with {
       $0.images = images.map { image in
-        var wire = image.wire(on: node.id)
+        var wire = image.wire(on: node.id, withDefaults: request.defaults)
         if let record = records[Identifier(image.reference)], record.matches(image) {
           wire.recordedAt = store.view.choiceTime(of: record).wire
           wire.isLocal = record.origin == .local

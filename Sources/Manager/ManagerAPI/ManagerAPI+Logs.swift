@@ -75,6 +75,11 @@ extension ManagerAPI {
   ) async throws {
     var repeated = last
     for try await line in try await lines(of: task, query) {
+      // A line without a time is a notice from the node, not output of the task.
+      guard line.at != .epoch else {
+        try await response.write(line.wire)
+        continue
+      }
       if repeated?.covers(line.at) == true { continue }
       repeated = nil
       try await response.write(line.wire(of: task))

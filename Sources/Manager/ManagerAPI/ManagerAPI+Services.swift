@@ -24,7 +24,12 @@ extension ManagerAPI {
       if let record = try transaction.outcome(of: "CreateService", requestID: request.requestID) {
         return (try transaction.service(of: record, id: record.objectID), [])
       }
-      let service = try ServiceCreation.createService(id: id, spec: spec, in: &transaction)
+      var service = try ServiceCreation.createService(id: id, spec: spec, in: &transaction)
+      if request.noStart {
+        try ServiceCreation.withholdStart(of: &service, in: &transaction)
+      } else {
+        try PortLoans.requireReturned(to: service, in: transaction.view)
+      }
       try StartGate.refuseStartCycle(of: service, in: transaction.view)
       try FixedAddressRules.check(of: service, in: transaction.view)
       try transaction.remember("CreateService", requestID: request.requestID, object: id.rawValue)
@@ -95,7 +100,7 @@ extension ManagerAPI {
         let previous = old.spec.task
         try service.rollBack(to: revision == 0 ? nil : revision, because: "rolled back by hand", at: store.now())
         try MountResolver(transaction.view).requireDevices(of: service, addedSince: old)
-        try NetworkRules.bindNetworks(of: service.spec.task, service: service.id, previous: previous, in: &transaction)
+        try NetworkRules.bindNetworks(of: service.spec, service: service.id, previous: old.spec, in: &transaction)
         try FixedAddressRules.check(of: service, in: transaction.view)
         service.spec.task = try SecretRules.bindSecrets(of: service.spec.task, previous: previous, in: &transaction)
       }

@@ -7,6 +7,10 @@ actor LogCursor {
   private static let chunk = 64 << 10
   /// The size limit for a line that is joined from several records. A longer line is returned in parts.
   private static let mostJoinedBytes = 1 << 20
+  /// The file that was being read has been deleted, and those that came after it may have been deleted too.
+  private static let gapNotice = LogLine(
+    at: .epoch, stream: .stderr,
+    bytes: Array("lines may be missing, because a log was rotated faster than it was read; raise max-size".utf8))
 
   private let directory: String
   private let query: LogQuery
@@ -89,8 +93,9 @@ actor LogCursor {
     if descriptor >= 0, newest.inode == inode { return false }
     // The file may have grown between the last read and its rotation.
     if readChunk() { return true }
-    let next = files.firstIndex { descriptor >= 0 && $0.inode == inode }.map { $0 + 1 } ?? 0
-    return files[next...].contains { open($0.inode) }
+    let current = files.firstIndex { descriptor >= 0 && $0.inode == inode }
+    if query.follow, descriptor >= 0, current == nil { lines = [Self.gapNotice] }
+    return files[(current.map { $0 + 1 } ?? 0)...].contains { open($0.inode) }
   }
 
   private func join(_ record: LogRecord) -> LogLine? {

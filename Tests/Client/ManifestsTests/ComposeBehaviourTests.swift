@@ -74,7 +74,6 @@ struct ComposeBehaviourTests {
   @Test(arguments: [
     ("command: a & b", "", "first unquoted &"),
     ("secrets: [{source: key, mode: 400}]", "", "means 0620; write 0400"),
-    ("depends_on: {b: {restart: true}}", "", "must reconnect"),
     ("logging: {driver: none}", "", "logs are kept"),
     ("pull_policy: daily", "", "pulled by age"), ("pull_policy: every_12h", "", "pulled by age"),
     ("", "driver_opts: {com.docker.network.bridge.enable_icc: 'false'}", "reach each other"),

@@ -5,6 +5,7 @@ import Testing
 @testable import ClientCommands
 @testable import ClientKit
 @testable import CommandKit
+@testable import DockerCommands
 @testable import Manifests
 @testable import WarrenCommands
 

@@ -180,6 +180,19 @@ import Testing
     }
   }
 
+  @Test func aFollowerThatRotationHasOvertakenIsToldOfTheGap() async throws {
+    try await withDirectory { () async throws in
+      var file = LogFile(directory: directory, limits: limits(bytes: 1, files: 2))
+      defer { file.close() }
+      file.append(record("a"))
+      var lines = LogReader(directory: directory).lines(LogQuery(follow: true)).makeAsyncIterator()
+      #expect(try await lines.next()?.bytes == Array("a".utf8))
+      for line in ["b", "c", "d"] { file.append(record(line)) }
+      #expect(try await lines.next()?.bytes.starts(with: "lines may be missing".utf8) == true)
+      #expect(try await lines.next()?.bytes == Array("c".utf8))
+    }
+  }
+
   @Test func followingALogEndsWhenTheContainerIsGone() async throws {
     try await withDirectory { () async throws in
       var file = LogFile(directory: directory, limits: LogLimits())

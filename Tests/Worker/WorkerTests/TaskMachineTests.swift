@@ -53,7 +53,11 @@ import Testing
     #expect(!machine.handle(.removed(), now: start).contains(.removeFiles))
     var replaced = machine.record.task
     replaced.desiredState = .shutdown
+    var inherited = machine
     #expect(machine.handle(.assigned(replaced), now: start).contains(.removeFiles))
+    replaced.leavesFiles = true
+    #expect(!inherited.handle(.assigned(replaced), now: start).contains(.removeFiles))
+    #expect(inherited.handle(.forgotten, now: start) == [.forget])
   }
 
   @Test(arguments: [true, false])

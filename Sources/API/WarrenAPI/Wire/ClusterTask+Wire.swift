@@ -29,6 +29,8 @@ extension ClusterTask {
     awaitsVerification = wire.awaitsVerification
     if wire.hasNextImage { nextImage = ImageRequest(wire: wire.nextImage) }
     control = ServiceControl(wire: wire.control)
+    leavesFiles = wire.leavesFiles
+    inheritsFilesOf = wire.filesOf.isEmpty ? nil : TaskID(wire.filesOf)
     if wire.hasRun { run = TaskRun(wire: wire.run) }
     unknown = UnknownFields(of: wire)
   }
@@ -65,6 +67,8 @@ extension ClusterTask {
       $0.awaitsVerification = awaitsVerification
       if let nextImage { $0.nextImage = nextImage.wire }
       if control != ServiceControl() { $0.control = control.wire }
+      $0.leavesFiles = leavesFiles
+      $0.filesOf = inheritsFilesOf?.rawValue ?? ""
       if let run { $0.run = run.wire }
       $0.restore(unknown)
     }

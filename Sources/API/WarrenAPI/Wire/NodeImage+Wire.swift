@@ -6,10 +6,12 @@ extension NodeImage {
     self.init(
       reference: wire.reference, digest: wire.digest, sizeBytes: wire.sizeBytes,
       createdAt: Timestamp(wire: wire.createdAt), inUse: wire.inUse)
+    defaults = wire.hasDefaults ? try? ContainerSpec(wire: wire.defaults) : nil
+    platform = wire.platform
   }
 
   /// - Parameter node: the node that has the image.
-  package func wire(on node: NodeID) -> Warren_V1_Image {
+  package func wire(on node: NodeID, withDefaults: Bool = false) -> Warren_V1_Image {
     .with {
       $0.reference = reference
       $0.digest = digest
@@ -17,6 +19,9 @@ extension NodeImage {
       if createdAt != .epoch { $0.createdAt = createdAt.wire }
       $0.nodeID = node.rawValue
       $0.inUse = inUse
+      guard withDefaults, let defaults else { return }
+      $0.defaults = defaults.wire
+      $0.platform = platform
     }
   }
 }

@@ -8,6 +8,8 @@ extension ServiceControl {
     generation = wire.generation
     if wire.hasGrace { grace = Duration(wire: wire.grace) }
     kills = wire.kill
+    signal = wire.signal
+    awaitsUpdates = wire.afterUpdates
   }
 
   var wire: Warren_V1_ServiceControl {
@@ -16,6 +18,8 @@ extension ServiceControl {
       $0.generation = generation
       if let grace { $0.grace = grace.wire }
       $0.kill = kills
+      $0.signal = signal
+      $0.afterUpdates = awaitsUpdates
     }
   }
 }

@@ -21,6 +21,7 @@ extension ServiceSpec {
     startsAfter = wire.startsAfter
     startsAfterCompletion = wire.startsAfterCompletion
     startsAfterStart = wire.startsAfterStart
+    restartsWith = wire.restartsWith
     uncopiedTargets = wire.noCopy
     https = try wire.https.map(HTTPSName.init(wire:))
     http = try wire.http.map(HTTPSName.init(wire:))
@@ -46,6 +47,7 @@ extension ServiceSpec {
       $0.startsAfter = startsAfter
       $0.startsAfterCompletion = startsAfterCompletion
       $0.startsAfterStart = startsAfterStart
+      $0.restartsWith = restartsWith
       $0.noCopy = uncopiedTargets
       $0.https = https.map(\.wire)
       $0.http = http.map(\.wire)

@@ -8,6 +8,7 @@ extension TaskRun {
     if wire.hasScheduledAt { scheduledAt = Timestamp(wire: wire.scheduledAt) }
     isAttached = wire.attached
     isRemovedAfterwards = wire.remove
+    isOnlyContainer = wire.onlyContainer
     timeout = Duration(wire: wire.timeout)
     preferredNode = NodeID(wire: wire.preferredNodeID)
   }
@@ -18,6 +19,7 @@ extension TaskRun {
       if let scheduledAt { $0.scheduledAt = scheduledAt.wire }
       $0.attached = isAttached
       $0.remove = isRemovedAfterwards
+      $0.onlyContainer = isOnlyContainer
       if timeout != .zero { $0.timeout = timeout.wire }
       $0.preferredNodeID = preferredNode?.rawValue ?? ""
     }

@@ -159,12 +159,25 @@ package nonisolated struct Warren_V1_Image: Sendable {
   /// In ListImages: whether it was built or loaded, and is not a copy of what its registry has.
   package var isLocal: Bool = false
 
+  /// In ListImages with `defaults`: what the image sets for its containers. Absent from a node below feature level 14.
+  package var defaults: Warren_V1_ContainerSpec {
+    get {_defaults ?? Warren_V1_ContainerSpec()}
+    set {_defaults = newValue}
+  }
+  /// Returns true if `defaults` has been explicitly set.
+  package var hasDefaults: Bool {self._defaults != nil}
+  /// Clears the value of `defaults`. Subsequent reads from it will return its default value.
+  package mutating func clearDefaults() {self._defaults = nil}
+
+  package var platform: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _createdAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
   fileprivate var _recordedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _defaults: Warren_V1_ContainerSpec? = nil
 }
 
 /// An image that an administrator has loaded or built. Needs feature level 9.
@@ -359,6 +372,8 @@ package nonisolated struct Warren_V1_ListImagesRequest: Sendable {
   // methods supported on all messages.
 
   package var nodeID: String = String()
+
+  package var defaults: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -555,7 +570,7 @@ nonisolated extension Warren_V1_ImageFetch: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Image"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}digest\0\u{3}size_bytes\0\u{3}created_at\0\u{3}node_id\0\u{3}in_use\0\u{3}recorded_at\0\u{3}is_local\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}digest\0\u{3}size_bytes\0\u{3}created_at\0\u{3}node_id\0\u{3}in_use\0\u{3}recorded_at\0\u{3}is_local\0\u{1}defaults\0\u{1}platform\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -571,6 +586,8 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 6: try { try decoder.decodeSingularBoolField(value: &self.inUse) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._recordedAt) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.isLocal) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._defaults) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.platform) }()
       default: break
       }
     }
@@ -605,6 +622,12 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.isLocal != false {
       try visitor.visitSingularBoolField(value: self.isLocal, fieldNumber: 8)
     }
+    try { if let v = self._defaults {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
+    if !self.platform.isEmpty {
+      try visitor.visitSingularStringField(value: self.platform, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -617,6 +640,8 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.inUse != rhs.inUse {return false}
     if lhs._recordedAt != rhs._recordedAt {return false}
     if lhs.isLocal != rhs.isLocal {return false}
+    if lhs._defaults != rhs._defaults {return false}
+    if lhs.platform != rhs.platform {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -981,7 +1006,7 @@ nonisolated extension Warren_V1_PullImageProgress: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_ListImagesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListImagesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}defaults\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -990,6 +1015,7 @@ nonisolated extension Warren_V1_ListImagesRequest: SwiftProtobuf.Message, SwiftP
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.defaults) }()
       default: break
       }
     }
@@ -999,11 +1025,15 @@ nonisolated extension Warren_V1_ListImagesRequest: SwiftProtobuf.Message, SwiftP
     if !self.nodeID.isEmpty {
       try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 1)
     }
+    if self.defaults != false {
+      try visitor.visitSingularBoolField(value: self.defaults, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_ListImagesRequest, rhs: Warren_V1_ListImagesRequest) -> Bool {
     if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.defaults != rhs.defaults {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

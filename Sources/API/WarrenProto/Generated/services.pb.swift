@@ -550,6 +550,9 @@ package nonisolated struct Warren_V1_CreateServiceRequest: Sendable {
   /// the node on the client's machine, if any; preferred for new paths
   package var localNodeID: String = String()
 
+  /// its tasks are placed, and wait for a start; needs feature level 14
+  package var noStart: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -766,6 +769,9 @@ package nonisolated struct Warren_V1_ControlServicesRequest: Sendable {
   package mutating func clearGrace() {self._grace = nil}
 
   package var requestID: String = String()
+
+  /// in place of the containers' stop signal; needs feature level 14
+  package var signal: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1633,7 +1639,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_CreateServiceRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CreateServiceRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{3}request_id\0\u{3}local_node_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{3}request_id\0\u{3}local_node_id\0\u{3}no_start\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1644,6 +1650,7 @@ nonisolated extension Warren_V1_CreateServiceRequest: SwiftProtobuf.Message, Swi
       case 1: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.localNodeID) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.noStart) }()
       default: break
       }
     }
@@ -1663,6 +1670,9 @@ nonisolated extension Warren_V1_CreateServiceRequest: SwiftProtobuf.Message, Swi
     if !self.localNodeID.isEmpty {
       try visitor.visitSingularStringField(value: self.localNodeID, fieldNumber: 3)
     }
+    if self.noStart != false {
+      try visitor.visitSingularBoolField(value: self.noStart, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1670,6 +1680,7 @@ nonisolated extension Warren_V1_CreateServiceRequest: SwiftProtobuf.Message, Swi
     if lhs._spec != rhs._spec {return false}
     if lhs.requestID != rhs.requestID {return false}
     if lhs.localNodeID != rhs.localNodeID {return false}
+    if lhs.noStart != rhs.noStart {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1968,7 +1979,7 @@ nonisolated extension Warren_V1_UpdateServiceResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_ControlServicesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ControlServicesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}action\0\u{1}grace\0\u{3}request_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}action\0\u{1}grace\0\u{3}request_id\0\u{1}signal\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1980,6 +1991,7 @@ nonisolated extension Warren_V1_ControlServicesRequest: SwiftProtobuf.Message, S
       case 2: try { try decoder.decodeSingularEnumField(value: &self.action) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._grace) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.signal) }()
       default: break
       }
     }
@@ -2002,6 +2014,9 @@ nonisolated extension Warren_V1_ControlServicesRequest: SwiftProtobuf.Message, S
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 4)
     }
+    if !self.signal.isEmpty {
+      try visitor.visitSingularStringField(value: self.signal, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2010,6 +2025,7 @@ nonisolated extension Warren_V1_ControlServicesRequest: SwiftProtobuf.Message, S
     if lhs.action != rhs.action {return false}
     if lhs._grace != rhs._grace {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs.signal != rhs.signal {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -539,6 +539,12 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
     set {_uniqueStorage()._noCopy = newValue}
   }
 
+  /// Those of starts_after whose replacement by a deploy restarts it. Managers below feature level 14 ignore this.
+  package var restartsWith: [String] {
+    get {_storage._restartsWith}
+    set {_uniqueStorage()._restartsWith = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Mode: Equatable, Sendable {
@@ -1774,7 +1780,7 @@ nonisolated extension Warren_V1_JobSchedule: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{3}image_updates\0\u{3}no_copy\0\u{2}M\u{1}standbys\0\u{2}(https\0\u{1}http\0\u{1}grpc\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{3}image_updates\0\u{3}no_copy\0\u{3}restarts_with\0\u{2}L\u{1}standbys\0\u{2}(https\0\u{1}http\0\u{1}grpc\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1794,6 +1800,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
     var _standbys: Dictionary<String,Warren_V1_StandbyPolicy> = [:]
     var _imageUpdates: Warren_V1_ImageUpdatePolicy? = nil
     var _noCopy: [String] = []
+    var _restartsWith: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1821,6 +1828,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       _standbys = source._standbys
       _imageUpdates = source._imageUpdates
       _noCopy = source._noCopy
+      _restartsWith = source._restartsWith
     }
   }
 
@@ -1877,6 +1885,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         case 21: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_BackupPolicy>.self, value: &_storage._backups) }()
         case 22: try { try decoder.decodeSingularMessageField(value: &_storage._imageUpdates) }()
         case 23: try { try decoder.decodeRepeatedStringField(value: &_storage._noCopy) }()
+        case 24: try { try decoder.decodeRepeatedStringField(value: &_storage._restartsWith) }()
         case 100: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: &_storage._standbys) }()
         case 140: try { try decoder.decodeRepeatedMessageField(value: &_storage._https) }()
         case 141: try { try decoder.decodeRepeatedMessageField(value: &_storage._http) }()
@@ -1940,6 +1949,9 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._noCopy.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._noCopy, fieldNumber: 23)
       }
+      if !_storage._restartsWith.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._restartsWith, fieldNumber: 24)
+      }
       if !_storage._standbys.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: _storage._standbys, fieldNumber: 100)
       }
@@ -1978,6 +1990,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._standbys != rhs_storage._standbys {return false}
         if _storage._imageUpdates != rhs_storage._imageUpdates {return false}
         if _storage._noCopy != rhs_storage._noCopy {return false}
+        if _storage._restartsWith != rhs_storage._restartsWith {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -439,105 +439,126 @@ package nonisolated struct Warren_V1_DataCheckpoint: Sendable {
   fileprivate var _takenAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
-package nonisolated struct Warren_V1_ApplyServicesRequest: @unchecked Sendable {
+package nonisolated struct Warren_V1_ApplyServicesRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// each of another service
-  package var changes: [Warren_V1_ServiceChange] {
-    get {_storage._changes}
-    set {_uniqueStorage()._changes = newValue}
-  }
+  package var changes: [Warren_V1_ServiceChange] = []
 
-  package var requestID: String {
-    get {_storage._requestID}
-    set {_uniqueStorage()._requestID = newValue}
-  }
+  package var requestID: String = String()
 
   /// Only say what would become of them.
-  package var dryRun: Bool {
-    get {_storage._dryRun}
-    set {_uniqueStorage()._dryRun = newValue}
-  }
+  package var dryRun: Bool = false
 
   /// Created first, unless they exist.
-  package var networks: [Warren_V1_Network] {
-    get {_storage._networks}
-    set {_uniqueStorage()._networks = newValue}
-  }
+  package var networks: [Warren_V1_Network] = []
 
-  package var volumes: [Warren_V1_Volume] {
-    get {_storage._volumes}
-    set {_uniqueStorage()._volumes = newValue}
-  }
+  package var volumes: [Warren_V1_Volume] = []
 
   /// Created, or given a new version if their value differs.
-  package var secrets: [Warren_V1_CreateSecretRequest] {
-    get {_storage._secrets}
-    set {_uniqueStorage()._secrets = newValue}
-  }
+  package var secrets: [Warren_V1_CreateSecretRequest] = []
 
   /// What has to exist already. A dry run only notes what does not.
-  package var externals: [Warren_V1_ExternalObject] {
-    get {_storage._externals}
-    set {_uniqueStorage()._externals = newValue}
-  }
+  package var externals: [Warren_V1_ExternalObject] = []
 
   /// Deletes the other services of the stack with this name.
-  package var pruneStack: String {
-    get {_storage._pruneStack}
-    set {_uniqueStorage()._pruneStack = newValue}
-  }
+  package var pruneStack: String = String()
 
   /// The stack that this deploys; every service must carry its label. With prune_stack, an operation then also deletes
   /// the networks, secrets and configs that the request does not have.
-  package var stack: String {
-    get {_storage._stack}
-    set {_uniqueStorage()._stack = newValue}
-  }
+  package var stack: String = String()
 
   /// Services that the file has, but whose profiles are not selected. They are not reported as orphaned.
-  package var inactiveServices: [String] {
-    get {_storage._inactiveServices}
-    set {_uniqueStorage()._inactiveServices = newValue}
-  }
+  package var inactiveServices: [String] = []
 
   /// as in CreateServiceRequest
-  package var localNodeID: String {
-    get {_storage._localNodeID}
-    set {_uniqueStorage()._localNodeID = newValue}
-  }
+  package var localNodeID: String = String()
 
   /// Those of volumes whose name the file spells out. Any other name was derived from the stack's, and must not be that
   /// of another stack's volume.
-  package var explicitVolumeNames: [String] {
-    get {_storage._explicitVolumeNames}
-    set {_uniqueStorage()._explicitVolumeNames = newValue}
-  }
+  package var explicitVolumeNames: [String] = []
 
   /// In place of changes, so that a manager below feature level 11 refuses the request instead of misreading it.
   package var intent: Warren_V1_DeployIntent {
-    get {_storage._intent ?? Warren_V1_DeployIntent()}
-    set {_uniqueStorage()._intent = newValue}
+    get {_intent ?? Warren_V1_DeployIntent()}
+    set {_intent = newValue}
   }
   /// Returns true if `intent` has been explicitly set.
-  package var hasIntent: Bool {_storage._intent != nil}
+  package var hasIntent: Bool {self._intent != nil}
   /// Clears the value of `intent`. Subsequent reads from it will return its default value.
-  package mutating func clearIntent() {_uniqueStorage()._intent = nil}
+  package mutating func clearIntent() {self._intent = nil}
 
   /// The operation that has rehearsed this deploy. The deploy takes its digests, and is rolled back if it fails. Needs
   /// feature level 12.
-  package var rehearsalID: String {
-    get {_storage._rehearsalID}
-    set {_uniqueStorage()._rehearsalID = newValue}
-  }
+  package var rehearsalID: String = String()
 
   /// The client has sent no files. If a relative mount becomes a copy, nothing is stored, and the answer is that of a
   /// dry run, with needs_files. A leader before 0.6.0 ignores this.
-  package var unlessFilesNeeded: Bool {
-    get {_storage._unlessFilesNeeded}
-    set {_uniqueStorage()._unlessFilesNeeded = newValue}
+  package var unlessFilesNeeded: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _intent: Warren_V1_DeployIntent? = nil
+}
+
+/// What files declare. The leader decides what that means for the cluster as it is in the deploy's transaction.
+package nonisolated struct Warren_V1_DeployIntent: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// also those outside the scope; their versions are ignored
+  package var services: [Warren_V1_ServiceChange] {
+    get {_storage._services}
+    set {_uniqueStorage()._services = newValue}
+  }
+
+  /// absent for all services
+  package var scope: Warren_V1_DeployScope {
+    get {_storage._scope ?? Warren_V1_DeployScope()}
+    set {_uniqueStorage()._scope = newValue}
+  }
+  /// Returns true if `scope` has been explicitly set.
+  package var hasScope: Bool {_storage._scope != nil}
+  /// Clears the value of `scope`. Subsequent reads from it will return its default value.
+  package mutating func clearScope() {_uniqueStorage()._scope = nil}
+
+  /// the pull policy of a service that states none
+  package var pullMissing: Bool {
+    get {_storage._pullMissing}
+    set {_uniqueStorage()._pullMissing = newValue}
+  }
+
+  /// also reruns the jobs that have succeeded
+  package var startExited: Bool {
+    get {_storage._startExited}
+    set {_uniqueStorage()._startExited = newValue}
+  }
+
+  /// the client builds the missing images, or would without dry_run
+  package var builds: Bool {
+    get {_storage._builds}
+    set {_uniqueStorage()._builds = newValue}
+  }
+
+  /// kept for GetStackFiles
+  package var files: Warren_V1_ProjectFiles {
+    get {_storage._files ?? Warren_V1_ProjectFiles()}
+    set {_uniqueStorage()._files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {_storage._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {_uniqueStorage()._files = nil}
+
+  /// see StackDeploy
+  package var commit: String {
+    get {_storage._commit}
+    set {_uniqueStorage()._commit = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -545,55 +566,6 @@ package nonisolated struct Warren_V1_ApplyServicesRequest: @unchecked Sendable {
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
-}
-
-/// What files declare. The leader decides what that means for the cluster as it is in the deploy's transaction.
-package nonisolated struct Warren_V1_DeployIntent: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  /// also those outside the scope; their versions are ignored
-  package var services: [Warren_V1_ServiceChange] = []
-
-  /// absent for all services
-  package var scope: Warren_V1_DeployScope {
-    get {_scope ?? Warren_V1_DeployScope()}
-    set {_scope = newValue}
-  }
-  /// Returns true if `scope` has been explicitly set.
-  package var hasScope: Bool {self._scope != nil}
-  /// Clears the value of `scope`. Subsequent reads from it will return its default value.
-  package mutating func clearScope() {self._scope = nil}
-
-  /// the pull policy of a service that states none
-  package var pullMissing: Bool = false
-
-  /// also reruns the jobs that have succeeded
-  package var startExited: Bool = false
-
-  /// the client builds the missing images, or would without dry_run
-  package var builds: Bool = false
-
-  /// kept for GetStackFiles
-  package var files: Warren_V1_ProjectFiles {
-    get {_files ?? Warren_V1_ProjectFiles()}
-    set {_files = newValue}
-  }
-  /// Returns true if `files` has been explicitly set.
-  package var hasFiles: Bool {self._files != nil}
-  /// Clears the value of `files`. Subsequent reads from it will return its default value.
-  package mutating func clearFiles() {self._files = nil}
-
-  /// see StackDeploy
-  package var commit: String = String()
-
-  package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  package init() {}
-
-  fileprivate var _scope: Warren_V1_DeployScope? = nil
-  fileprivate var _files: Warren_V1_ProjectFiles? = nil
 }
 
 /// The part of a stack that is deployed, and how.
@@ -618,6 +590,9 @@ package nonisolated struct Warren_V1_DeployScope: Sendable {
 
   /// needed although no service in the scope mounts them
   package var extraVolumes: [String] = []
+
+  /// of the services that are created or replaced; needs feature level 14
+  package var renewAnonymousVolumes: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -680,6 +655,9 @@ package nonisolated struct Warren_V1_ServiceChange: Sendable {
 
   /// The service's networks, by falling gw_priority and then by name. Empty from a client before 0.7.0.
   package var gatewayOrder: [String] = []
+
+  /// its request for GPUs names no driver
+  package var anyGpuVendor: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -968,59 +946,82 @@ package nonisolated struct Warren_V1_DeployProblem: Sendable {
   package init() {}
 }
 
-package nonisolated struct Warren_V1_StartRunRequest: Sendable {
+package nonisolated struct Warren_V1_StartRunRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// id or name; with `declared`, its name
-  package var service: String = String()
+  package var service: String {
+    get {_storage._service}
+    set {_uniqueStorage()._service = newValue}
+  }
 
-  package var requestID: String = String()
+  package var requestID: String {
+    get {_storage._requestID}
+    set {_uniqueStorage()._requestID = newValue}
+  }
 
   /// The run gets the template that this deploy would give the service. Its networks, volumes, secrets and configs are
   /// stored. A service that exists stays as it is; one that does not is stored as stopped.
   package var declared: Warren_V1_ApplyServicesRequest {
-    get {_declared ?? Warren_V1_ApplyServicesRequest()}
-    set {_declared = newValue}
+    get {_storage._declared ?? Warren_V1_ApplyServicesRequest()}
+    set {_uniqueStorage()._declared = newValue}
   }
   /// Returns true if `declared` has been explicitly set.
-  package var hasDeclared: Bool {self._declared != nil}
+  package var hasDeclared: Bool {_storage._declared != nil}
   /// Clears the value of `declared`. Subsequent reads from it will return its default value.
-  package mutating func clearDeclared() {self._declared = nil}
+  package mutating func clearDeclared() {_uniqueStorage()._declared = nil}
 
   /// Only entrypoint, args, env, user, working_directory, labels and mounts count.
   package var overrides: Warren_V1_ContainerSpec {
-    get {_overrides ?? Warren_V1_ContainerSpec()}
-    set {_overrides = newValue}
+    get {_storage._overrides ?? Warren_V1_ContainerSpec()}
+    set {_uniqueStorage()._overrides = newValue}
   }
   /// Returns true if `overrides` has been explicitly set.
-  package var hasOverrides: Bool {self._overrides != nil}
+  package var hasOverrides: Bool {_storage._overrides != nil}
   /// Clears the value of `overrides`. Subsequent reads from it will return its default value.
-  package mutating func clearOverrides() {self._overrides = nil}
+  package mutating func clearOverrides() {_uniqueStorage()._overrides = nil}
 
   /// on its node
-  package var ports: [Warren_V1_PublishedPort] = []
+  package var ports: [Warren_V1_PublishedPort] {
+    get {_storage._ports}
+    set {_uniqueStorage()._ports = newValue}
+  }
 
   /// the service's ports too
-  package var servicePorts: Bool = false
+  package var servicePorts: Bool {
+    get {_storage._servicePorts}
+    set {_uniqueStorage()._servicePorts = newValue}
+  }
 
   /// see AttachRun
-  package var attach: Bool = false
+  package var attach: Bool {
+    get {_storage._attach}
+    set {_uniqueStorage()._attach = newValue}
+  }
 
-  package var tty: Bool = false
+  package var tty: Bool {
+    get {_storage._tty}
+    set {_uniqueStorage()._tty = newValue}
+  }
 
-  package var remove: Bool = false
+  package var remove: Bool {
+    get {_storage._remove}
+    set {_uniqueStorage()._remove = newValue}
+  }
 
   /// as in CreateServiceRequest
-  package var localNodeID: String = String()
+  package var localNodeID: String {
+    get {_storage._localNodeID}
+    set {_uniqueStorage()._localNodeID = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _declared: Warren_V1_ApplyServicesRequest? = nil
-  fileprivate var _overrides: Warren_V1_ContainerSpec? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_StartRunResponse: Sendable {
@@ -1157,38 +1158,53 @@ package nonisolated struct Warren_V1_RollBackStackResponse: Sendable {
   fileprivate var _deploy: Warren_V1_StackDeploy? = nil
 }
 
-package nonisolated struct Warren_V1_StartUpdateRequest: Sendable {
+package nonisolated struct Warren_V1_StartUpdateRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var stack: String = String()
+  package var stack: String {
+    get {_storage._stack}
+    set {_uniqueStorage()._stack = newValue}
+  }
 
   /// with or without the stack's prefix; empty = all
-  package var services: [String] = []
+  package var services: [String] {
+    get {_storage._services}
+    set {_uniqueStorage()._services = newValue}
+  }
 
-  package var noRehearsal: Bool = false
+  package var noRehearsal: Bool {
+    get {_storage._noRehearsal}
+    set {_uniqueStorage()._noRehearsal = newValue}
+  }
 
   /// in place of those: a deploy that is only rehearsed
   package var deploy: Warren_V1_ApplyServicesRequest {
-    get {_deploy ?? Warren_V1_ApplyServicesRequest()}
-    set {_deploy = newValue}
+    get {_storage._deploy ?? Warren_V1_ApplyServicesRequest()}
+    set {_uniqueStorage()._deploy = newValue}
   }
   /// Returns true if `deploy` has been explicitly set.
-  package var hasDeploy: Bool {self._deploy != nil}
+  package var hasDeploy: Bool {_storage._deploy != nil}
   /// Clears the value of `deploy`. Subsequent reads from it will return its default value.
-  package mutating func clearDeploy() {self._deploy = nil}
+  package mutating func clearDeploy() {_uniqueStorage()._deploy = nil}
 
-  package var requestID: String = String()
+  package var requestID: String {
+    get {_storage._requestID}
+    set {_uniqueStorage()._requestID = newValue}
+  }
 
   /// volumes and paths that this update does not copy; needs feature level 14
-  package var noCopy: [String] = []
+  package var noCopy: [String] {
+    get {_storage._noCopy}
+    set {_uniqueStorage()._noCopy = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _deploy: Warren_V1_ApplyServicesRequest? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_StartUpdateResponse: Sendable {
@@ -1855,22 +1871,118 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
   package static let protoMessageName: String = _protobuf_package + ".ApplyServicesRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{3}request_id\0\u{3}dry_run\0\u{1}networks\0\u{1}volumes\0\u{1}secrets\0\u{1}externals\0\u{3}prune_stack\0\u{1}stack\0\u{3}inactive_services\0\u{3}local_node_id\0\u{3}explicit_volume_names\0\u{1}intent\0\u{3}rehearsal_id\0\u{3}unless_files_needed\0")
 
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.changes) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.networks) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.volumes) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.secrets) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.externals) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.pruneStack) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      case 10: try { try decoder.decodeRepeatedStringField(value: &self.inactiveServices) }()
+      case 11: try { try decoder.decodeSingularStringField(value: &self.localNodeID) }()
+      case 12: try { try decoder.decodeRepeatedStringField(value: &self.explicitVolumeNames) }()
+      case 13: try { try decoder.decodeSingularMessageField(value: &self._intent) }()
+      case 14: try { try decoder.decodeSingularStringField(value: &self.rehearsalID) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.unlessFilesNeeded) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.changes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.changes, fieldNumber: 1)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 2)
+    }
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 3)
+    }
+    if !self.networks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.networks, fieldNumber: 4)
+    }
+    if !self.volumes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.volumes, fieldNumber: 5)
+    }
+    if !self.secrets.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.secrets, fieldNumber: 6)
+    }
+    if !self.externals.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.externals, fieldNumber: 7)
+    }
+    if !self.pruneStack.isEmpty {
+      try visitor.visitSingularStringField(value: self.pruneStack, fieldNumber: 8)
+    }
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 9)
+    }
+    if !self.inactiveServices.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.inactiveServices, fieldNumber: 10)
+    }
+    if !self.localNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.localNodeID, fieldNumber: 11)
+    }
+    if !self.explicitVolumeNames.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.explicitVolumeNames, fieldNumber: 12)
+    }
+    try { if let v = self._intent {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+    } }()
+    if !self.rehearsalID.isEmpty {
+      try visitor.visitSingularStringField(value: self.rehearsalID, fieldNumber: 14)
+    }
+    if self.unlessFilesNeeded != false {
+      try visitor.visitSingularBoolField(value: self.unlessFilesNeeded, fieldNumber: 15)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ApplyServicesRequest, rhs: Warren_V1_ApplyServicesRequest) -> Bool {
+    if lhs.changes != rhs.changes {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.dryRun != rhs.dryRun {return false}
+    if lhs.networks != rhs.networks {return false}
+    if lhs.volumes != rhs.volumes {return false}
+    if lhs.secrets != rhs.secrets {return false}
+    if lhs.externals != rhs.externals {return false}
+    if lhs.pruneStack != rhs.pruneStack {return false}
+    if lhs.stack != rhs.stack {return false}
+    if lhs.inactiveServices != rhs.inactiveServices {return false}
+    if lhs.localNodeID != rhs.localNodeID {return false}
+    if lhs.explicitVolumeNames != rhs.explicitVolumeNames {return false}
+    if lhs._intent != rhs._intent {return false}
+    if lhs.rehearsalID != rhs.rehearsalID {return false}
+    if lhs.unlessFilesNeeded != rhs.unlessFilesNeeded {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeployIntent"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0\u{1}commit\0")
+
   fileprivate class _StorageClass {
-    var _changes: [Warren_V1_ServiceChange] = []
-    var _requestID: String = String()
-    var _dryRun: Bool = false
-    var _networks: [Warren_V1_Network] = []
-    var _volumes: [Warren_V1_Volume] = []
-    var _secrets: [Warren_V1_CreateSecretRequest] = []
-    var _externals: [Warren_V1_ExternalObject] = []
-    var _pruneStack: String = String()
-    var _stack: String = String()
-    var _inactiveServices: [String] = []
-    var _localNodeID: String = String()
-    var _explicitVolumeNames: [String] = []
-    var _intent: Warren_V1_DeployIntent? = nil
-    var _rehearsalID: String = String()
-    var _unlessFilesNeeded: Bool = false
+    var _services: [Warren_V1_ServiceChange] = []
+    var _scope: Warren_V1_DeployScope? = nil
+    var _pullMissing: Bool = false
+    var _startExited: Bool = false
+    var _builds: Bool = false
+    var _files: Warren_V1_ProjectFiles? = nil
+    var _commit: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1881,21 +1993,13 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
     private init() {}
 
     init(copying source: _StorageClass) {
-      _changes = source._changes
-      _requestID = source._requestID
-      _dryRun = source._dryRun
-      _networks = source._networks
-      _volumes = source._volumes
-      _secrets = source._secrets
-      _externals = source._externals
-      _pruneStack = source._pruneStack
-      _stack = source._stack
-      _inactiveServices = source._inactiveServices
-      _localNodeID = source._localNodeID
-      _explicitVolumeNames = source._explicitVolumeNames
-      _intent = source._intent
-      _rehearsalID = source._rehearsalID
-      _unlessFilesNeeded = source._unlessFilesNeeded
+      _services = source._services
+      _scope = source._scope
+      _pullMissing = source._pullMissing
+      _startExited = source._startExited
+      _builds = source._builds
+      _files = source._files
+      _commit = source._commit
     }
   }
 
@@ -1914,21 +2018,13 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
         // allocates stack space for every case branch when no optimizations are
         // enabled. https://github.com/apple/swift-protobuf/issues/1034
         switch fieldNumber {
-        case 1: try { try decoder.decodeRepeatedMessageField(value: &_storage._changes) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
-        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._dryRun) }()
-        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._networks) }()
-        case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._volumes) }()
-        case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._secrets) }()
-        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._externals) }()
-        case 8: try { try decoder.decodeSingularStringField(value: &_storage._pruneStack) }()
-        case 9: try { try decoder.decodeSingularStringField(value: &_storage._stack) }()
-        case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._inactiveServices) }()
-        case 11: try { try decoder.decodeSingularStringField(value: &_storage._localNodeID) }()
-        case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._explicitVolumeNames) }()
-        case 13: try { try decoder.decodeSingularMessageField(value: &_storage._intent) }()
-        case 14: try { try decoder.decodeSingularStringField(value: &_storage._rehearsalID) }()
-        case 15: try { try decoder.decodeSingularBoolField(value: &_storage._unlessFilesNeeded) }()
+        case 1: try { try decoder.decodeRepeatedMessageField(value: &_storage._services) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._scope) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._pullMissing) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._startExited) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._builds) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._files) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._commit) }()
         default: break
         }
       }
@@ -1941,75 +2037,43 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
       // allocates stack space for every if/case branch local when no optimizations
       // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
       // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._changes.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._changes, fieldNumber: 1)
+      if !_storage._services.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._services, fieldNumber: 1)
       }
-      if !_storage._requestID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 2)
-      }
-      if _storage._dryRun != false {
-        try visitor.visitSingularBoolField(value: _storage._dryRun, fieldNumber: 3)
-      }
-      if !_storage._networks.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._networks, fieldNumber: 4)
-      }
-      if !_storage._volumes.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._volumes, fieldNumber: 5)
-      }
-      if !_storage._secrets.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._secrets, fieldNumber: 6)
-      }
-      if !_storage._externals.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._externals, fieldNumber: 7)
-      }
-      if !_storage._pruneStack.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._pruneStack, fieldNumber: 8)
-      }
-      if !_storage._stack.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._stack, fieldNumber: 9)
-      }
-      if !_storage._inactiveServices.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._inactiveServices, fieldNumber: 10)
-      }
-      if !_storage._localNodeID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._localNodeID, fieldNumber: 11)
-      }
-      if !_storage._explicitVolumeNames.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._explicitVolumeNames, fieldNumber: 12)
-      }
-      try { if let v = _storage._intent {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      try { if let v = _storage._scope {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
       } }()
-      if !_storage._rehearsalID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._rehearsalID, fieldNumber: 14)
+      if _storage._pullMissing != false {
+        try visitor.visitSingularBoolField(value: _storage._pullMissing, fieldNumber: 3)
       }
-      if _storage._unlessFilesNeeded != false {
-        try visitor.visitSingularBoolField(value: _storage._unlessFilesNeeded, fieldNumber: 15)
+      if _storage._startExited != false {
+        try visitor.visitSingularBoolField(value: _storage._startExited, fieldNumber: 4)
+      }
+      if _storage._builds != false {
+        try visitor.visitSingularBoolField(value: _storage._builds, fieldNumber: 5)
+      }
+      try { if let v = _storage._files {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if !_storage._commit.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._commit, fieldNumber: 7)
       }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Warren_V1_ApplyServicesRequest, rhs: Warren_V1_ApplyServicesRequest) -> Bool {
+  package static func ==(lhs: Warren_V1_DeployIntent, rhs: Warren_V1_DeployIntent) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
         let rhs_storage = _args.1
-        if _storage._changes != rhs_storage._changes {return false}
-        if _storage._requestID != rhs_storage._requestID {return false}
-        if _storage._dryRun != rhs_storage._dryRun {return false}
-        if _storage._networks != rhs_storage._networks {return false}
-        if _storage._volumes != rhs_storage._volumes {return false}
-        if _storage._secrets != rhs_storage._secrets {return false}
-        if _storage._externals != rhs_storage._externals {return false}
-        if _storage._pruneStack != rhs_storage._pruneStack {return false}
-        if _storage._stack != rhs_storage._stack {return false}
-        if _storage._inactiveServices != rhs_storage._inactiveServices {return false}
-        if _storage._localNodeID != rhs_storage._localNodeID {return false}
-        if _storage._explicitVolumeNames != rhs_storage._explicitVolumeNames {return false}
-        if _storage._intent != rhs_storage._intent {return false}
-        if _storage._rehearsalID != rhs_storage._rehearsalID {return false}
-        if _storage._unlessFilesNeeded != rhs_storage._unlessFilesNeeded {return false}
+        if _storage._services != rhs_storage._services {return false}
+        if _storage._scope != rhs_storage._scope {return false}
+        if _storage._pullMissing != rhs_storage._pullMissing {return false}
+        if _storage._startExited != rhs_storage._startExited {return false}
+        if _storage._builds != rhs_storage._builds {return false}
+        if _storage._files != rhs_storage._files {return false}
+        if _storage._commit != rhs_storage._commit {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2019,73 +2083,9 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
   }
 }
 
-nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".DeployIntent"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0\u{1}commit\0")
-
-  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.services) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._scope) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.pullMissing) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.startExited) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.builds) }()
-      case 6: try { try decoder.decodeSingularMessageField(value: &self._files) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.commit) }()
-      default: break
-      }
-    }
-  }
-
-  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.services.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.services, fieldNumber: 1)
-    }
-    try { if let v = self._scope {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if self.pullMissing != false {
-      try visitor.visitSingularBoolField(value: self.pullMissing, fieldNumber: 3)
-    }
-    if self.startExited != false {
-      try visitor.visitSingularBoolField(value: self.startExited, fieldNumber: 4)
-    }
-    if self.builds != false {
-      try visitor.visitSingularBoolField(value: self.builds, fieldNumber: 5)
-    }
-    try { if let v = self._files {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    } }()
-    if !self.commit.isEmpty {
-      try visitor.visitSingularStringField(value: self.commit, fieldNumber: 7)
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  package static func ==(lhs: Warren_V1_DeployIntent, rhs: Warren_V1_DeployIntent) -> Bool {
-    if lhs.services != rhs.services {return false}
-    if lhs._scope != rhs._scope {return false}
-    if lhs.pullMissing != rhs.pullMissing {return false}
-    if lhs.startExited != rhs.startExited {return false}
-    if lhs.builds != rhs.builds {return false}
-    if lhs._files != rhs._files {return false}
-    if lhs.commit != rhs.commit {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
 nonisolated extension Warren_V1_DeployScope: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeployScope"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}recreated\0\u{3}no_start\0\u{3}keep_templates\0\u{3}skip_dependencies\0\u{3}extra_volumes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}recreated\0\u{3}no_start\0\u{3}keep_templates\0\u{3}skip_dependencies\0\u{3}extra_volumes\0\u{3}renew_anonymous_volumes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2099,6 +2099,7 @@ nonisolated extension Warren_V1_DeployScope: SwiftProtobuf.Message, SwiftProtobu
       case 4: try { try decoder.decodeSingularBoolField(value: &self.keepTemplates) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.skipDependencies) }()
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.extraVolumes) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.renewAnonymousVolumes) }()
       default: break
       }
     }
@@ -2123,6 +2124,9 @@ nonisolated extension Warren_V1_DeployScope: SwiftProtobuf.Message, SwiftProtobu
     if !self.extraVolumes.isEmpty {
       try visitor.visitRepeatedStringField(value: self.extraVolumes, fieldNumber: 6)
     }
+    if self.renewAnonymousVolumes != false {
+      try visitor.visitSingularBoolField(value: self.renewAnonymousVolumes, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2133,6 +2137,7 @@ nonisolated extension Warren_V1_DeployScope: SwiftProtobuf.Message, SwiftProtobu
     if lhs.keepTemplates != rhs.keepTemplates {return false}
     if lhs.skipDependencies != rhs.skipDependencies {return false}
     if lhs.extraVolumes != rhs.extraVolumes {return false}
+    if lhs.renewAnonymousVolumes != rhs.renewAnonymousVolumes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2175,7 +2180,7 @@ nonisolated extension Warren_V1_ExternalObject: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0\u{1}recreate\0\u{3}no_start\0\u{3}from_compose\0\u{3}states_pull_policy\0\u{3}build_repository\0\u{3}built_image\0\u{3}gateway_order\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0\u{1}recreate\0\u{3}no_start\0\u{3}from_compose\0\u{3}states_pull_policy\0\u{3}build_repository\0\u{3}built_image\0\u{3}gateway_order\0\u{3}any_gpu_vendor\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2194,6 +2199,7 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
       case 9: try { try decoder.decodeSingularStringField(value: &self.buildRepository) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.builtImage) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.gatewayOrder) }()
+      case 12: try { try decoder.decodeSingularBoolField(value: &self.anyGpuVendor) }()
       default: break
       }
     }
@@ -2237,6 +2243,9 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if !self.gatewayOrder.isEmpty {
       try visitor.visitRepeatedStringField(value: self.gatewayOrder, fieldNumber: 11)
     }
+    if self.anyGpuVendor != false {
+      try visitor.visitSingularBoolField(value: self.anyGpuVendor, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2252,6 +2261,7 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if lhs.buildRepository != rhs.buildRepository {return false}
     if lhs.builtImage != rhs.builtImage {return false}
     if lhs.gatewayOrder != rhs.gatewayOrder {return false}
+    if lhs.anyGpuVendor != rhs.anyGpuVendor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2773,76 +2783,130 @@ nonisolated extension Warren_V1_StartRunRequest: SwiftProtobuf.Message, SwiftPro
   package static let protoMessageName: String = _protobuf_package + ".StartRunRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{3}request_id\0\u{1}declared\0\u{1}overrides\0\u{1}ports\0\u{3}service_ports\0\u{1}attach\0\u{1}tty\0\u{1}remove\0\u{3}local_node_id\0")
 
+  fileprivate class _StorageClass {
+    var _service: String = String()
+    var _requestID: String = String()
+    var _declared: Warren_V1_ApplyServicesRequest? = nil
+    var _overrides: Warren_V1_ContainerSpec? = nil
+    var _ports: [Warren_V1_PublishedPort] = []
+    var _servicePorts: Bool = false
+    var _attach: Bool = false
+    var _tty: Bool = false
+    var _remove: Bool = false
+    var _localNodeID: String = String()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _service = source._service
+      _requestID = source._requestID
+      _declared = source._declared
+      _overrides = source._overrides
+      _ports = source._ports
+      _servicePorts = source._servicePorts
+      _attach = source._attach
+      _tty = source._tty
+      _remove = source._remove
+      _localNodeID = source._localNodeID
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.service) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._declared) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._overrides) }()
-      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.ports) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.servicePorts) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.attach) }()
-      case 8: try { try decoder.decodeSingularBoolField(value: &self.tty) }()
-      case 9: try { try decoder.decodeSingularBoolField(value: &self.remove) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.localNodeID) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._service) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._declared) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._overrides) }()
+        case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._ports) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._servicePorts) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._attach) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._tty) }()
+        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._remove) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._localNodeID) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.service.isEmpty {
-      try visitor.visitSingularStringField(value: self.service, fieldNumber: 1)
-    }
-    if !self.requestID.isEmpty {
-      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 2)
-    }
-    try { if let v = self._declared {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    try { if let v = self._overrides {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    if !self.ports.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.ports, fieldNumber: 5)
-    }
-    if self.servicePorts != false {
-      try visitor.visitSingularBoolField(value: self.servicePorts, fieldNumber: 6)
-    }
-    if self.attach != false {
-      try visitor.visitSingularBoolField(value: self.attach, fieldNumber: 7)
-    }
-    if self.tty != false {
-      try visitor.visitSingularBoolField(value: self.tty, fieldNumber: 8)
-    }
-    if self.remove != false {
-      try visitor.visitSingularBoolField(value: self.remove, fieldNumber: 9)
-    }
-    if !self.localNodeID.isEmpty {
-      try visitor.visitSingularStringField(value: self.localNodeID, fieldNumber: 10)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._service.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._service, fieldNumber: 1)
+      }
+      if !_storage._requestID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 2)
+      }
+      try { if let v = _storage._declared {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._overrides {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if !_storage._ports.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._ports, fieldNumber: 5)
+      }
+      if _storage._servicePorts != false {
+        try visitor.visitSingularBoolField(value: _storage._servicePorts, fieldNumber: 6)
+      }
+      if _storage._attach != false {
+        try visitor.visitSingularBoolField(value: _storage._attach, fieldNumber: 7)
+      }
+      if _storage._tty != false {
+        try visitor.visitSingularBoolField(value: _storage._tty, fieldNumber: 8)
+      }
+      if _storage._remove != false {
+        try visitor.visitSingularBoolField(value: _storage._remove, fieldNumber: 9)
+      }
+      if !_storage._localNodeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._localNodeID, fieldNumber: 10)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StartRunRequest, rhs: Warren_V1_StartRunRequest) -> Bool {
-    if lhs.service != rhs.service {return false}
-    if lhs.requestID != rhs.requestID {return false}
-    if lhs._declared != rhs._declared {return false}
-    if lhs._overrides != rhs._overrides {return false}
-    if lhs.ports != rhs.ports {return false}
-    if lhs.servicePorts != rhs.servicePorts {return false}
-    if lhs.attach != rhs.attach {return false}
-    if lhs.tty != rhs.tty {return false}
-    if lhs.remove != rhs.remove {return false}
-    if lhs.localNodeID != rhs.localNodeID {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._service != rhs_storage._service {return false}
+        if _storage._requestID != rhs_storage._requestID {return false}
+        if _storage._declared != rhs_storage._declared {return false}
+        if _storage._overrides != rhs_storage._overrides {return false}
+        if _storage._ports != rhs_storage._ports {return false}
+        if _storage._servicePorts != rhs_storage._servicePorts {return false}
+        if _storage._attach != rhs_storage._attach {return false}
+        if _storage._tty != rhs_storage._tty {return false}
+        if _storage._remove != rhs_storage._remove {return false}
+        if _storage._localNodeID != rhs_storage._localNodeID {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3108,56 +3172,102 @@ nonisolated extension Warren_V1_StartUpdateRequest: SwiftProtobuf.Message, Swift
   package static let protoMessageName: String = _protobuf_package + ".StartUpdateRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}services\0\u{3}no_rehearsal\0\u{1}deploy\0\u{3}request_id\0\u{3}no_copy\0")
 
+  fileprivate class _StorageClass {
+    var _stack: String = String()
+    var _services: [String] = []
+    var _noRehearsal: Bool = false
+    var _deploy: Warren_V1_ApplyServicesRequest? = nil
+    var _requestID: String = String()
+    var _noCopy: [String] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _stack = source._stack
+      _services = source._services
+      _noRehearsal = source._noRehearsal
+      _deploy = source._deploy
+      _requestID = source._requestID
+      _noCopy = source._noCopy
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.stack) }()
-      case 2: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.noRehearsal) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._deploy) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
-      case 6: try { try decoder.decodeRepeatedStringField(value: &self.noCopy) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._stack) }()
+        case 2: try { try decoder.decodeRepeatedStringField(value: &_storage._services) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._noRehearsal) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._deploy) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
+        case 6: try { try decoder.decodeRepeatedStringField(value: &_storage._noCopy) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.stack.isEmpty {
-      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 1)
-    }
-    if !self.services.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.services, fieldNumber: 2)
-    }
-    if self.noRehearsal != false {
-      try visitor.visitSingularBoolField(value: self.noRehearsal, fieldNumber: 3)
-    }
-    try { if let v = self._deploy {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    if !self.requestID.isEmpty {
-      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 5)
-    }
-    if !self.noCopy.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.noCopy, fieldNumber: 6)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._stack.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._stack, fieldNumber: 1)
+      }
+      if !_storage._services.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._services, fieldNumber: 2)
+      }
+      if _storage._noRehearsal != false {
+        try visitor.visitSingularBoolField(value: _storage._noRehearsal, fieldNumber: 3)
+      }
+      try { if let v = _storage._deploy {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if !_storage._requestID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 5)
+      }
+      if !_storage._noCopy.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._noCopy, fieldNumber: 6)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StartUpdateRequest, rhs: Warren_V1_StartUpdateRequest) -> Bool {
-    if lhs.stack != rhs.stack {return false}
-    if lhs.services != rhs.services {return false}
-    if lhs.noRehearsal != rhs.noRehearsal {return false}
-    if lhs._deploy != rhs._deploy {return false}
-    if lhs.requestID != rhs.requestID {return false}
-    if lhs.noCopy != rhs.noCopy {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._stack != rhs_storage._stack {return false}
+        if _storage._services != rhs_storage._services {return false}
+        if _storage._noRehearsal != rhs_storage._noRehearsal {return false}
+        if _storage._deploy != rhs_storage._deploy {return false}
+        if _storage._requestID != rhs_storage._requestID {return false}
+        if _storage._noCopy != rhs_storage._noCopy {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -343,6 +343,9 @@ package nonisolated struct Warren_V1_TaskRun: Sendable {
 
   package var preferredNodeID: String = String()
 
+  /// of `docker run`: its service has no replicas, and lends it its names and addresses
+  package var onlyContainer: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -373,6 +376,12 @@ package nonisolated struct Warren_V1_ServiceControl: Sendable {
 
   /// that stop is a SIGKILL
   package var kill: Bool = false
+
+  /// These need feature level 14.
+  package var signal: String = String()
+
+  /// that restart waits until the service's dependencies are updated
+  package var afterUpdates: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -599,6 +608,18 @@ package nonisolated struct Warren_V1_Task: @unchecked Sendable {
   package var startsAfterHealthy: [String] {
     get {_storage._startsAfterHealthy}
     set {_uniqueStorage()._startsAfterHealthy = newValue}
+  }
+
+  /// It had ended and was retired to run again, so its node keeps its files for the task that replaces it.
+  package var leavesFiles: Bool {
+    get {_storage._leavesFiles}
+    set {_uniqueStorage()._leavesFiles = newValue}
+  }
+
+  /// Set when it is placed: the earlier task whose files it has inherited.
+  package var filesOf: String {
+    get {_storage._filesOf}
+    set {_uniqueStorage()._filesOf = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1813,7 +1834,7 @@ nonisolated extension Warren_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_TaskRun: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskRun"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}scheduled_at\0\u{1}attached\0\u{1}remove\0\u{1}timeout\0\u{3}preferred_node_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}scheduled_at\0\u{1}attached\0\u{1}remove\0\u{1}timeout\0\u{3}preferred_node_id\0\u{3}only_container\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1827,6 +1848,7 @@ nonisolated extension Warren_V1_TaskRun: SwiftProtobuf.Message, SwiftProtobuf._M
       case 4: try { try decoder.decodeSingularBoolField(value: &self.remove) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._timeout) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.preferredNodeID) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.onlyContainer) }()
       default: break
       }
     }
@@ -1855,6 +1877,9 @@ nonisolated extension Warren_V1_TaskRun: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.preferredNodeID.isEmpty {
       try visitor.visitSingularStringField(value: self.preferredNodeID, fieldNumber: 6)
     }
+    if self.onlyContainer != false {
+      try visitor.visitSingularBoolField(value: self.onlyContainer, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1865,6 +1890,7 @@ nonisolated extension Warren_V1_TaskRun: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.remove != rhs.remove {return false}
     if lhs._timeout != rhs._timeout {return false}
     if lhs.preferredNodeID != rhs.preferredNodeID {return false}
+    if lhs.onlyContainer != rhs.onlyContainer {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1872,7 +1898,7 @@ nonisolated extension Warren_V1_TaskRun: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_ServiceControl: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceControl"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stopped\0\u{1}generation\0\u{1}grace\0\u{1}kill\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stopped\0\u{1}generation\0\u{1}grace\0\u{1}kill\0\u{1}signal\0\u{3}after_updates\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1884,6 +1910,8 @@ nonisolated extension Warren_V1_ServiceControl: SwiftProtobuf.Message, SwiftProt
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._grace) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.kill) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.signal) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.afterUpdates) }()
       default: break
       }
     }
@@ -1906,6 +1934,12 @@ nonisolated extension Warren_V1_ServiceControl: SwiftProtobuf.Message, SwiftProt
     if self.kill != false {
       try visitor.visitSingularBoolField(value: self.kill, fieldNumber: 4)
     }
+    if !self.signal.isEmpty {
+      try visitor.visitSingularStringField(value: self.signal, fieldNumber: 5)
+    }
+    if self.afterUpdates != false {
+      try visitor.visitSingularBoolField(value: self.afterUpdates, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1914,6 +1948,8 @@ nonisolated extension Warren_V1_ServiceControl: SwiftProtobuf.Message, SwiftProt
     if lhs.generation != rhs.generation {return false}
     if lhs._grace != rhs._grace {return false}
     if lhs.kill != rhs.kill {return false}
+    if lhs.signal != rhs.signal {return false}
+    if lhs.afterUpdates != rhs.afterUpdates {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1921,7 +1957,7 @@ nonisolated extension Warren_V1_ServiceControl: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Task"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{3}data_findings\0\u{3}starts_after_healthy\0\u{2}\u{a}crashes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{3}data_findings\0\u{3}starts_after_healthy\0\u{3}leaves_files\0\u{3}files_of\0\u{2}\u{8}crashes\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1955,6 +1991,8 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _run: Warren_V1_TaskRun? = nil
     var _dataFindings: [Warren_V1_Finding] = []
     var _startsAfterHealthy: [String] = []
+    var _leavesFiles: Bool = false
+    var _filesOf: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1996,6 +2034,8 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _run = source._run
       _dataFindings = source._dataFindings
       _startsAfterHealthy = source._startsAfterHealthy
+      _leavesFiles = source._leavesFiles
+      _filesOf = source._filesOf
     }
   }
 
@@ -2044,6 +2084,8 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 28: try { try decoder.decodeSingularMessageField(value: &_storage._run) }()
         case 29: try { try decoder.decodeRepeatedMessageField(value: &_storage._dataFindings) }()
         case 30: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterHealthy) }()
+        case 31: try { try decoder.decodeSingularBoolField(value: &_storage._leavesFiles) }()
+        case 32: try { try decoder.decodeSingularStringField(value: &_storage._filesOf) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._crashes) }()
         default: break
         }
@@ -2147,6 +2189,12 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._startsAfterHealthy.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._startsAfterHealthy, fieldNumber: 30)
       }
+      if _storage._leavesFiles != false {
+        try visitor.visitSingularBoolField(value: _storage._leavesFiles, fieldNumber: 31)
+      }
+      if !_storage._filesOf.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._filesOf, fieldNumber: 32)
+      }
       try { if let v = _storage._crashes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
@@ -2190,6 +2238,8 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._run != rhs_storage._run {return false}
         if _storage._dataFindings != rhs_storage._dataFindings {return false}
         if _storage._startsAfterHealthy != rhs_storage._startsAfterHealthy {return false}
+        if _storage._leavesFiles != rhs_storage._leavesFiles {return false}
+        if _storage._filesOf != rhs_storage._filesOf {return false}
         return true
       }
       if !storagesAreEqual {return false}

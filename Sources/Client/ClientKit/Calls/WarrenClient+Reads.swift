@@ -8,7 +8,13 @@ extension WarrenClient {
   }
 
   /// Lists a node's images. If `node` is empty, lists those of the manager that this client is connected to.
-  package func images(on node: String, _ options: CallOptions) async throws -> [Warren_V1_Image] {
-    try await call { try await $0.listImages(.with { $0.nodeID = node }, options: options) }.images
+  package func images(
+    on node: String, withDefaults: Bool = false, _ options: CallOptions
+  ) async throws -> [Warren_V1_Image] {
+    let request = Warren_V1_ListImagesRequest.with {
+      $0.nodeID = node
+      $0.defaults = withDefaults
+    }
+    return try await call { try await $0.listImages(request, options: options) }.images
   }
 }

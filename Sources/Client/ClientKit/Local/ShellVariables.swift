@@ -1,10 +1,10 @@
 import Foundation
 
 package enum ShellVariables {
-  /// Expands `--env` values: a bare name takes its value from this process's environment, or is dropped if unset.
-  package static func assignments(_ texts: [String]) -> [String] {
-    texts.compactMap { text in
-      text.contains("=") ? text : ProcessInfo.processInfo.environment[text].map { "\(text)=\($0)" }
-    }
+  /// Expands `--env` values: a bare name takes its value from `variables`, or is dropped if unset.
+  package static func assignments(
+    _ texts: [String], from variables: [String: String] = ProcessInfo.processInfo.environment
+  ) -> [String] {
+    texts.compactMap { text in text.contains("=") ? text : variables[text].map { "\(text)=\($0)" } }
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Foundation
 package import Manifests
 
 /// The options that affect how a Compose file is read.
@@ -17,7 +18,16 @@ package struct ComposeOptions: ParsableArguments {
 
   package var reader: DocumentReader {
     var reader = DocumentReader.system
-    (reader.environmentFiles, reader.profiles) = (envFile, profile)
+    reader.profiles = profile
+    reader.environmentFiles = envFile.isEmpty ? Self.filesInEnvironment : envFile
     return reader
+  }
+
+  /// https://docs.docker.com/compose/how-tos/environment-variables/envvars/#compose_env_files
+  private static var filesInEnvironment: [String] {
+    let environment = ProcessInfo.processInfo.environment
+    let files = environment["COMPOSE_ENV_FILES"]?.split(separator: ",").map(String.init) ?? []
+    let isDisabled = ["1", "t", "true"].contains(environment["COMPOSE_DISABLE_ENV_FILE"]?.lowercased())
+    return files.isEmpty && isDisabled ? ["/dev/null"] : files
   }
 }

@@ -11,16 +11,7 @@ package protocol ServiceVerb: Sendable {
 }
 
 extension ServiceVerb {
-  /// Applies the options that the user gave to `spec`, and leaves its other fields unchanged.
-  /// - Throws: `invalidArgument` when an option contradicts the service or another option.
-  package func applyFields(to spec: inout ServiceSpec) throws {
-    do {
-      for change in try fields.changes() { try change(&spec) }
-      spec.expandLabelTemplates()
-    } catch let error as FieldError {
-      throw WarrenError(.invalidArgument, error.message { "--\($0)" })
-    }
-  }
+  package func applyFields(to spec: inout ServiceSpec) throws { try fields.apply(to: &spec) }
 }
 
 /// Options that are defined by a table instead of by stored properties. ArgumentParser discovers a type's options
@@ -33,6 +24,17 @@ package struct FieldOptions<Table: OptionTable>: ParsableArguments, CustomReflec
 
   package func validate() throws {
     do { _ = try changes() } catch { throw ValidationError("\(error)") }
+  }
+
+  /// Applies the options that the user gave to `spec`, and leaves its other fields unchanged.
+  /// - Throws: `invalidArgument` when an option contradicts the service or another option.
+  package func apply(to spec: inout ServiceSpec) throws {
+    do {
+      for change in try changes() { try change(&spec) }
+      spec.expandLabelTemplates()
+    } catch let error as FieldError {
+      throw WarrenError(.invalidArgument, error.message { "--\($0)" })
+    }
   }
 
   func changes() throws -> [ServiceField.Change] { try given.flatMap { try $0() } }

@@ -63,7 +63,7 @@ package struct OneOffRun {
     var request = Warren_V1_StartRunRequest()
     do {
       request.overrides = try overrides().wire
-      request.ports = try publish.map { try PortText.parse($0).wire }
+      request.ports = try publish.flatMap(PortText.parseRanges).map(\.wire)
     } catch let error as ValueError {
       throw WarrenError(.invalidArgument, "\(error)")
     }

@@ -8,7 +8,9 @@ package import WarrenProto
 
 /// The images that the reachable nodes have reported.
 package struct ImageInventory {
-  package var images: [Warren_V1_Image] = []
+  package var images: [Warren_V1_Image]
+
+  package init(images: [Warren_V1_Image] = []) { self.images = images }
 
   /// Returns the image's copies, one for each node that has it.
   package func copies(of reference: String) -> [Warren_V1_Image] {
@@ -69,10 +71,12 @@ package struct ImageInventory {
 }
 
 extension ImageInventory {
-  package init(of nodes: [ClusterNode], _ client: WarrenClient) async {
+  package init(of nodes: [ClusterNode], withDefaults: Bool = false, _ client: WarrenClient) async {
     let lists = await withTaskGroup(of: [Warren_V1_Image]?.self) { group in
       for node in nodes.readyWorkers {
-        group.addTask { try? await client.images(on: node.id.rawValue, .limited(to: .seconds(20))) }
+        group.addTask {
+          try? await client.images(on: node.id.rawValue, withDefaults: withDefaults, .limited(to: .seconds(20)))
+        }
       }
       return await group.reduce(into: [Warren_V1_Image]()) { $0 += $1 ?? [] }
     }

@@ -23,12 +23,14 @@ package struct ServiceControlCall {
     self.untilStarted = untilStarted
   }
 
-  /// - Parameter grace: overrides each service's stop timeout.
+  /// - Parameters:
+  ///   - grace: overrides each service's stop timeout.
+  ///   - signal: overrides each container's stop signal.
   @discardableResult
   package func run(
-    _ action: Warren_V1_ControlServicesRequest.Action, on names: [String], grace: Duration? = nil
+    _ action: Warren_V1_ControlServicesRequest.Action, on names: [String], grace: Duration? = nil, signal: String = ""
   ) async throws -> [Warren_V1_Service] {
-    let services = try await client.control(action, services: names, grace: grace, options.callOptions)
+    let services = try await client.control(action, services: names, grace: grace, signal: signal, options.callOptions)
     var verdict = VerdictWait(for: services, client, options)
     verdict.request.untilStarted = untilStarted
     verdict.endsOnSignal = endsOnSignal

@@ -50,9 +50,13 @@ struct ComposeDown: AsyncParsableCommand {
       let own = volumes ? try await ownVolumes() : []
       // The managers can delete the volumes by themselves only if none of the stack's volumes has to stay.
       let takesAllVolumes = volumes && isWhole && own.allSatisfy(choice.contains)
+      for run in try await project.containers(of: leaving, withOneOffs: true, client)
+      where run.task.isOneOff && !run.isAtRest {
+        Terminal.warn("the one-off command \(run.name) is stopped with its service; 'compose stop' would leave it")
+      }
       if let grace = stopping.grace { try await project.control(.stop, leaving, grace: grace, client) }
       if isWhole {
-        try await deleteStack(project, withVolumes: takesAllVolumes, client)
+        try await project.deleteStack(isDown: !volumes, withVolumes: takesAllVolumes, client)
       } else {
         try await project.delete(leaving, isDown: !volumes, client)
       }
@@ -79,21 +83,5 @@ struct ComposeDown: AsyncParsableCommand {
     let result = try await client.removeImages(names.flatMap(inventory.copies) + builds, options.callOptions)
     for name in result.removed { Terminal.safeNote("✓ Image removed: \(name)") }
     Terminal.notes(result.inUse.map { "image \($0) is kept, because a container uses it" })
-  }
-
-  private func deleteStack(_ project: Project, withVolumes: Bool, _ client: WarrenClient) async throws {
-    let options = project.options
-    let operations: [Warren_V1_Operation]
-    do {
-      operations = try await client.deleteStacks(
-        [project.name], withVolumes: withVolumes, now: false, isDown: !volumes, options.callOptions)
-    } catch  where ErrorKind(error) == .notFound { return Terminal.notes(["project \(project.name) is not deployed"]) }
-    for started in operations {
-      let operation = try await OperationWait(client: client, timeout: options.convergenceTimeout).wait(for: started)
-      // Skip the cleanup report if a later step deletes the volumes: the report would list them as kept.
-      if withVolumes == volumes { operation.printCleanup(isText: false) }
-      try operation.requireSuccess()
-    }
-    Terminal.note("✓ Stack deleted: \(project.name)")
   }
 }

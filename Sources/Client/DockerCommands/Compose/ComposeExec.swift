@@ -18,12 +18,14 @@ struct ComposeExec: AsyncParsableCommand {
   @OptionGroup(title: "Project") var common: ProjectOptions
 
   func run() async throws {
-    let project = try Project(common, naming: [service])
+    let files = try ProjectFiles.ifAny(common, naming: [service])
+    let project = try files?.project ?? Project(withoutFiles: common)
+    let env = try files.map { ShellVariables.assignments(process.env, from: try $0.variables()) } ?? process.env
     let status = try await project.options.withClient { client in
       let task = try await project.runningContainer(of: service, index: index, client).task
       var session = ExecSession(service: task.serviceName, command: Array(command.trimmingPrefix(["--"])))
       session.taskID = task.id.rawValue
-      session.env = ShellVariables.assignments(process.env)
+      session.env = ShellVariables.assignments(env)
       session.user = process.user
       session.workdir = process.workdir
       session.tty = process.usesTerminal && !detach

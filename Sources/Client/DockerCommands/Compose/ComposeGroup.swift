@@ -11,7 +11,8 @@ package struct ComposeGroup: AsyncParsableCommand {
       ComposeUp.self, ComposeDown.self, ComposePs.self, ComposeLogs.self, ComposeExec.self, ComposeRun.self,
       ComposeRestart.self, ComposeStop.self, ComposeStart.self, ComposeKill.self, ComposePull.self, ComposeBuild.self,
       ComposeCp.self, ComposeTop.self, ComposePortCommand.self, ComposeImages.self, ComposeConfig.self, ComposeLs.self,
-      ComposeCreate.self, ComposeRm.self, ComposeVersion.self,
+      ComposeCreate.self, ComposeRm.self, ComposeScale.self, ComposeWait.self, ComposeStats.self, ComposeVolumes.self,
+      ComposeVersion.self,
     ])
 
   package init() {}

@@ -35,7 +35,10 @@ struct ComposeLogs: AsyncParsableCommand {
     try await project.options.withClient { client in
       let deployed = try await project.deployed(services, client)
       let tasks = try await client.allTasks(of: deployed, currentOnly: false, project.options.callOptions)
-      let hidden = Set(tasks.filter { $0.hasRun ? $0.isOneOff : $0.desiredState != .running }.map(\.id))
+      // A task that has inherited the files of earlier tasks is the same container to the user.
+      let files = { (task: Warren_V1_Task) in task.filesOf.isEmpty ? task.id : task.filesOf }
+      let current = Set(tasks.filter { $0.desiredState == .running }.map(files))
+      let hidden = Set(tasks.filter { $0.hasRun ? $0.isOneOff : !current.contains(files($0)) }.map(\.id))
       let end = until.map { Timestamp(wire: $0) }
       var logs = ProjectLogs(project: project, services: deployed, hasPrefix: !noLogPrefix, hasTimestamps: timestamps)
       if let count = UInt32(tail) { logs.request.tail = count }
@@ -45,9 +48,13 @@ struct ComposeLogs: AsyncParsableCommand {
         return !hidden.contains(entry.taskID) && (index == nil || entry.slot == index)
       }
       guard follow else { return try await logs.print(client) }
-      try await logs.follow {
-        try await ProjectWatch(project: project, services: deployed, client: client).run { _ in
-          end.map { Timestamp.now < $0 } ?? true
+      let keys = project.outline == nil ? Set(services) : try project.keys(services)
+      let watch = ProjectWatch(
+        project: project, names: keys.isEmpty ? nil : Set(keys.map(project.serviceName)), client: client)
+      try await logs.follow { add in
+        try await watch.run { containers in
+          containers.forEach(add)
+          return end.map { Timestamp.now < $0 } ?? true
         }
       }
     }

@@ -37,8 +37,9 @@ struct ComposePs: AsyncParsableCommand {
     return status + [state]
   }
 
-  /// Returns a note about a crash. The note goes to standard error, because scripts expect Compose's table unchanged.
+  /// Returns a note about an exit. The note goes to standard error, because scripts expect Compose's table unchanged.
   private static func crashNote(on container: ProjectContainer) -> String? {
+    if let note = container.task.rerunNote { return "note: \(note)" }
     guard let exit = container.task.status.lastExit, exit.isCrash else { return nil }
     return "note: \(container.name) crashed \(TimeText.age(of: exit.at.wire)) ago: \(exit.reason); "
       + "see: warren events --service \(container.task.serviceName)"
@@ -60,7 +61,9 @@ struct ComposePs: AsyncParsableCommand {
       if services { return Terminal.line(Set(containers.map(\.service)).sorted().joined(separator: "\n")) }
       let records = containers.map { $0.record(truncates: !noTrunc, isNodeDown: isAway($0)) }
       Terminal.write(try RecordFormat.render(records, template: template))
-      if format == "table", !quiet { containers.compactMap(Self.crashNote).forEach(Terminal.safeNote) }
+      if format == "table", !quiet {
+        containers.compactMap(Self.crashNote).distinct(by: \.self).forEach(Terminal.safeNote)
+      }
     }
   }
 }

@@ -33,7 +33,6 @@ struct ComposeRun: AsyncParsableCommand {
     let project = files.project
     let keys = try project.keys([service], withDependencies: !preparing.noDeps)
     let status = try await project.options.withClient { client in
-      if let name { try await ContainerIndex(client, project.options).requireFree(name) }
       let request = try ProjectDeploy.request(for: files, preparing)
       let deploy = try await ProjectDeploy(request, in: project, keys: keys, preparing, client)
       let dependencies = keys.subtracting(try project.keys([service])).map(project.serviceName)
@@ -45,7 +44,9 @@ struct ComposeRun: AsyncParsableCommand {
         let deployed = try await project.deployed(withOrphans: true, client)
         try await project.delete(deployed.filter { project.entry(project.key($0.spec.name)) == nil }, client)
       }
+      if let name { try await ContainerIndex(client, project.options).requireFree(name) }
       var run = oneOff(in: project)
+      run.env = ShellVariables.assignments(process.env, from: try files.variables())
       run.declared = try await deploy.request(for: service, mounts: volume)
       return try await run.run(client)
     }
@@ -56,7 +57,6 @@ struct ComposeRun: AsyncParsableCommand {
     var run = OneOffRun(service: project.serviceName(service), options: project.options)
     run.command = command
     run.entrypoint = entrypoint
-    run.env = process.env
     run.user = process.user
     run.workdir = process.workdir
     run.labels = label + (name.map { ["\(ServiceSpec.containerNameLabel)=\($0)"] } ?? [])

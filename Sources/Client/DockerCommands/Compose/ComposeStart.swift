@@ -18,11 +18,16 @@ struct ComposeStart: AsyncParsableCommand {
     project.waitTimeout = waiting.timeout
     let keys = project.outline == nil ? services : Array(try project.keys(services, withDependencies: true))
     try await project.options.withClient { client in
-      let deployed = try await project.deployed(keys, client)
+      let deployed = try await project.deployed(keys, client).filter { !$0.isOnlyForRuns }
       let missing = services.first { key in !deployed.contains { $0.spec.name == project.serviceName(key) } }
       if missing != nil || deployed.isEmpty {
         let subject = missing.map { "service \($0)" } ?? "project \(project.name)"
         throw WarrenError(.notFound, "\(subject) has no container to start; use 'warren compose up -d'")
+      }
+      let started = Set(deployed.map { project.key($0.spec.name) })
+      let needed = Set(started.flatMap { project.entry($0)?.dependencies ?? [] }).intersection(keys)
+      for key in needed.subtracting(started).sorted() {
+        Terminal.warn("the dependency \(key) has no container; 'warren compose up -d' creates it")
       }
       try await project.control(.start, deployed, untilHealthy: waiting.wait, client)
     }

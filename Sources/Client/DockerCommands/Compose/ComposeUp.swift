@@ -22,6 +22,10 @@ struct ComposeUp: AsyncParsableCommand {
   @Flag(help: "Replace the containers even if nothing has changed.") var forceRecreate = false
   @Flag(help: "Also replace the containers of the dependencies.") var alwaysRecreateDeps = false
   @Flag(help: "Replace no container, even if its configuration has changed.") var noRecreate = false
+  @Flag(
+    name: [.customShort("V"), .long],
+    help: "Replace the containers, and move their anonymous volumes to the trash.")
+  var renewAnonVolumes = false
   @Flag(help: "Create the services stopped.") var noStart = false
   @Option(help: ArgumentHelp("Run this many replicas (repeatable).", valueName: "service=count"))
   var scale: [String] = []
@@ -31,6 +35,8 @@ struct ComposeUp: AsyncParsableCommand {
   @Flag(help: "Take the project over from Docker on this machine, with its images and volumes.") var fromDocker = false
   // Accepted for compatibility, and ignored: this command never asks for confirmation.
   @Flag(name: .shortAndLong, help: .hidden) var yes = false
+  // Accepted for compatibility, and ignored: there is no menu of keys.
+  @Flag(help: .hidden) var menu = false
   @OptionGroup var preparing: PreparationOptions
   @OptionGroup(title: "Without --detach") var attaching: AttachOptions
   @OptionGroup(title: "Project") var common: ProjectOptions
@@ -41,6 +47,9 @@ struct ComposeUp: AsyncParsableCommand {
     _ = try replicas()
     if noRecreate, forceRecreate || alwaysRecreateDeps {
       throw ValidationError("--no-recreate contradicts --force-recreate and --always-recreate-deps; leave one out")
+    }
+    if renewAnonVolumes, noRecreate || rehearse || fromDocker {
+      throw ValidationError("--renew-anon-volumes takes none of --no-recreate, --rehearse and --from-docker")
     }
     if rehearse, fromDocker || dryRun || noStart {
       throw ValidationError("--rehearse takes none of --from-docker, --dry-run and --no-start")
@@ -60,14 +69,7 @@ struct ComposeUp: AsyncParsableCommand {
     }
   }
 
-  private func replicas() throws -> [String: Int] {
-    try scale.reduce(into: [:]) { counts, text in
-      guard let match = text.wholeMatch(of: /(.+)=(\d+)/), let count = Int32(match.2) else {
-        throw ValidationError("--scale \(text) is not SERVICE=COUNT; use for example web=3")
-      }
-      counts[String(match.1)] = Int(count)
-    }
-  }
+  private func replicas() throws -> [String: Int] { try ComposeScale.replicas(scale) }
 
   func scope(in project: Project) throws -> Warren_V1_DeployScope {
     _ = try project.keys(Array(replicas().keys) + attaching.namedServices)
@@ -75,7 +77,8 @@ struct ComposeUp: AsyncParsableCommand {
     let keys = try project.keys(services, withDependencies: !preparing.noDeps)
     var scope = Warren_V1_DeployScope()
     scope.names = keys.map(project.serviceName).sorted()
-    scope.recreated = scope.names.filter { named.contains($0) ? forceRecreate : alwaysRecreateDeps }
+    scope.recreated = scope.names.filter { named.contains($0) ? forceRecreate || renewAnonVolumes : alwaysRecreateDeps }
+    scope.renewAnonymousVolumes = renewAnonVolumes
     scope.keepTemplates = noRecreate
     scope.noStart = noStart
     scope.skipDependencies = preparing.noDeps
@@ -88,6 +91,7 @@ struct ComposeUp: AsyncParsableCommand {
     let project = files.project
     let scope = try scope(in: project)
     try await project.options.withClient { client in
+      if renewAnonVolumes { try await client.require(.independence, project.options.callOptions) }
       var request = try ProjectDeploy.request(
         for: files, replicas: replicas(), preparing, runsOnce: attaching.exitCodeFrom, isDryRun: dryRun)
       request.rehearses = rehearse

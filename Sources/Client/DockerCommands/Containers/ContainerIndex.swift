@@ -6,9 +6,6 @@ import WarrenProto
 
 /// All tasks of the cluster, presented as Docker containers.
 struct ContainerIndex {
-  /// The label that marks a service without replicas, created only to hold a one-off run.
-  static let oneOffLabel = "io.warren.one-off"
-
   let client: WarrenClient
   let options: ClientSettings
   let services: [Warren_V1_Service]
@@ -35,7 +32,9 @@ struct ContainerIndex {
 
   /// Returns placeholder tasks for a service that has never started, because Docker lists created containers too.
   private static func placeholders(for service: Warren_V1_Service) throws -> [ClusterTask] {
-    guard service.wasNeverStarted, !service.deleting, !service.spec.hasSchedule else { return [] }
+    guard service.wasNeverStarted, !service.isOnlyForRuns, !service.deleting, !service.spec.hasSchedule else {
+      return []
+    }
     let stored = try ClusterService(wire: service)
     return (0..<(stored.spec.mode.replicas ?? 1)).map { index in
       var task = ClusterTask(
@@ -72,8 +71,7 @@ struct ContainerIndex {
   /// Finds a container, and throws if it is only the placeholder of a service that has never started.
   func find(_ text: String) throws(WarrenError) -> ProjectContainer {
     let container = try findEvenIfUnstarted(text)
-    let service = services.first { $0.id == container.task.serviceID.rawValue }
-    guard container.task.run == nil, service?.wasNeverStarted == true else { return container }
+    guard container.task.run == nil, service(of: container)?.wasNeverStarted == true else { return container }
     throw WarrenError(
       .failedPrecondition, "container \(container.name) has not run yet; run 'warren docker start \(container.name)'")
   }
@@ -83,7 +81,7 @@ struct ContainerIndex {
     throw WarrenError(.notFound, "No such container: \(text); see 'warren docker ps -a'")
   }
 
-  /// Removes an exited `run --rm -d` container that has this name. Throws if any other container has the name.
+  /// Removes an exited `run --rm` container that has this name. Throws if any other container has the name.
   func freeName(_ name: String) async throws {
     let isAlive = containers.contains { $0.name == name && $0.state != .exited }
     if !isAlive, let service = services.first(where: { $0.spec.name == name && $0.isRemovedOnExit }) {
@@ -96,6 +94,10 @@ struct ContainerIndex {
     guard containers.contains(where: { $0.name == name }) else { return }
     throw WarrenError(
       .alreadyExists, "the container name \(name.quoted) is in use; run 'warren docker rm \(name)' first")
+  }
+
+  func service(of container: ProjectContainer) -> Warren_V1_Service? {
+    services.first { $0.id == container.task.serviceID.rawValue }
   }
 
   func isAway(_ container: ProjectContainer) -> Bool {
@@ -129,7 +131,7 @@ struct ContainerIndex {
   /// Removes these containers, and the services that exist only for them.
   func remove(_ named: [ProjectContainer], withAnonymousVolumes: Bool = false) async throws {
     let ofRuns = services.filter { service in
-      service.spec.labels[Self.oneOffLabel] != nil && named.contains { $0.task.serviceID.rawValue == service.id }
+      service.spec.labels[ServiceSpec.oneOffLabel] != nil && named.contains { $0.task.serviceID.rawValue == service.id }
     }
     let leaving = (try services(of: named) + ofRuns).distinct(by: \.id)
     try await endRuns(among: named, removing: true)
@@ -137,7 +139,7 @@ struct ContainerIndex {
     try await project.delete(leaving.filter { !$0.isRemovedOnExit }, withAnonymousVolumes: withAnonymousVolumes, client)
   }
 
-  /// Deletes each of `services` that `run --rm -d` created, along with its anonymous volumes.
+  /// Deletes each of `services` that `run --rm` created, along with its anonymous volumes.
   func removeAfterExit(_ services: [Warren_V1_Service]) async throws {
     for service in services where service.isRemovedOnExit {
       do { try await project.delete([service], withAnonymousVolumes: true, client) } catch {
@@ -154,5 +156,7 @@ struct ContainerIndex {
 }
 
 extension Warren_V1_Service {
+  /// Whether only `compose run` has stored the service. Docker has no container for it.
+  var isOnlyForRuns: Bool { wasNeverStarted && spec.labels[ServiceSpec.undeployedLabel] != nil }
   fileprivate var isRemovedOnExit: Bool { (try? ServiceSpec(wire: spec))?.isRemovedOnExit == true }
 }

@@ -15,14 +15,24 @@ struct Inspection {
   private typealias Value = Google_Protobuf_Value
 
   let index: ContainerIndex
+  /// The nodes' images with what they set for their containers. Empty if the output does not need them.
+  var images = ImageInventory()
 
   /// Prints the objects that exist, and then throws if any is missing, as Docker does.
   static func print(_ names: [String], kinds: [Kind], format: String?) async throws {
     try await ContainerIndex.connected { index in
+      var inspection = Inspection(index: index)
+      // Scripts poll a container's state, so ask the nodes for their images only if the output may show them.
+      let showsConfig = kinds.contains(.container) && format?.contains(/Config|Path|Args|json$|\.\s*-?\}\}/) != false
+      let mayNameImage =
+        kinds == [.image] || kinds.contains(.image) && names.contains { (try? index.lookUp($0)) == nil }
+      if showsConfig || mayNameImage {
+        inspection.images = await ImageInventory(of: index.nodes, withDefaults: true, index.client)
+      }
       var records: [Google_Protobuf_Struct] = []
       var missing: [String] = []
       for name in names {
-        if let found = try await Inspection(index: index).find(name, kinds) {
+        if let found = try await inspection.find(name, kinds) {
           records.append(found.structValue)
         } else {
           missing.append(name)
@@ -46,7 +56,7 @@ struct Inspection {
       let found: Value? =
         switch kind {
         case .container: try index.lookUp(name).map(describe)
-        case .image: await ImageInventory(of: index.nodes, client).find(name).first.map(describe)
+        case .image: images.find(name).first.map(describe)
         case .volume: try await client.volumesIfAny(call).first { $0.name == name }.map(describe)
         case .network: try await client.allNetworks(call).first { $0.name == name || $0.id == name }.map(describe)
         }
@@ -65,21 +75,38 @@ struct Inspection {
     let task = found.task
     let container = task.spec.container
     let restart = [RestartPolicy.Condition.any: "unless-stopped", .onFailure: "on-failure"][task.spec.restart.condition]
-    let config: [String: Value] = [
-      "Image": Value(container.image), "Labels": Value(texts: found.labels), "Env": Value(texts: container.env),
-      "Cmd": Value(texts: container.args),
-      "Entrypoint": container.entrypoint.map { Value(texts: $0) } ?? Value(nilLiteral: ()),
-      "User": Value(container.user), "WorkingDir": Value(container.workingDirectory),
-      "Hostname": Value(task.nodeID.map(task.hostname) ?? ""),
+    let image = images.images.first { $0.digest == task.status.imageDigest } ?? images.newestCopy(of: container.image)
+    let effective = container.filled(from: (try? ContainerSpec(wire: image?.defaults ?? .init())) ?? .init(image: ""))
+    var config = Self.config(of: effective)
+    config["Image"] = Value(container.image)
+    config["Labels"] = Value(texts: effective.labels.merging(found.labels) { $1 })
+    config["Hostname"] = Value(task.nodeID.map(task.hostname) ?? "")
+    config["Tty"] = Value(container.options.hasTTY)
+    let command = (effective.entrypoint ?? []) + effective.args
+    let host: [String: Value] = [
+      "RestartPolicy": Value(texts: ["Name": restart ?? "no"]), "Privileged": Value(container.options.isPrivileged),
     ]
     return Value(fields: [
       "Id": Value(task.id.rawValue), "Name": Value("/\(found.name)"),
       "Created": Value(task.meta.createdAt.wire.rfc3339),
+      "Path": Value(command.first ?? ""), "Args": Value(texts: Array(command.dropFirst())),
       "Image": Value(task.status.imageDigest), "RestartCount": Value(task.status.attempt), "State": state(of: found),
       "Config": Value(fields: config), "Mounts": Value(list: mounts(of: task)), "NetworkSettings": network(of: found),
-      "HostConfig": Value(fields: ["RestartPolicy": Value(texts: ["Name": restart ?? "no"])]),
-      "Node": Value(task.nodeID?.rawValue ?? ""),
+      "HostConfig": Value(fields: host), "Node": Value(task.nodeID?.rawValue ?? ""),
     ])
+  }
+
+  /// The fields of `Config` that containers and images share.
+  private static func config(of spec: ContainerSpec) -> [String: Value] {
+    let listOrNull = { (texts: [String]) in texts.isEmpty ? Value(nilLiteral: ()) : Value(texts: texts) }
+    let set = { (keys: [String]) in Value(fields: Dictionary(keys.map { ($0, Value(fields: [:])) }) { $1 }) }
+    return [
+      "Labels": Value(texts: spec.labels), "Env": Value(texts: spec.env), "Cmd": listOrNull(spec.args),
+      "Entrypoint": listOrNull(spec.entrypoint ?? []), "User": Value(spec.user),
+      "WorkingDir": Value(spec.workingDirectory), "StopSignal": Value(spec.stopSignal),
+      "ExposedPorts": set(spec.options.exposedPorts),
+      "Volumes": set(spec.mounts.filter(\.isAnonymousVolume).map(\.target)),
+    ]
   }
 
   private func state(of container: ProjectContainer) -> Value {
@@ -87,7 +114,8 @@ struct Inspection {
     var state: [String: Value] = [
       "Status": Value(isAway ? "unknown" : container.state.rawValue),
       "Running": Value(!isAway && [.running, .restarting].contains(container.state)),
-      "Restarting": Value(container.state == .restarting), "Paused": false, "ExitCode": Value(container.exitCode),
+      "Restarting": Value(container.state == .restarting), "Paused": false, "Pid": Value(container.task.status.pid),
+      "ExitCode": Value(container.exitCode),
       "OOMKilled": Value(container.state != .running && container.task.status.lastExit?.cause == .outOfMemory),
     ]
     state["FinishedAt"] = Value(Timestamp.dockerNever)
@@ -121,15 +149,27 @@ struct Inspection {
           Value(texts: ["HostIp": $0.hostIP.isEmpty ? "0.0.0.0" : $0.hostIP, "HostPort": "\($0.hostPort)"])
         })
     }
-    return Value(fields: ["Networks": Value(fields: Dictionary(networks) { $1 }), "Ports": Value(fields: ports)])
+    // As in Docker, the address outside `Networks` is that in the default network.
+    let isInDefault = networks.contains { $0.0 == ClusterNetwork.default.name }
+    return Value(fields: [
+      "Networks": Value(fields: Dictionary(networks) { $1 }), "Ports": Value(fields: ports),
+      "IPAddress": Value(isInDefault ? address : ""),
+    ])
   }
 
   private func describe(_ image: Warren_V1_Image) -> Value {
-    Value(fields: [
+    var fields = [
       "Id": Value(image.digest), "RepoTags": Value(texts: [image.shortName]), "Size": Value(image.sizeBytes),
       "Created": Value(image.createdAt.rfc3339),
       "RepoDigests": Value(texts: ["\(image.shortNameParts.repository)@\(image.digest)"]),
-    ])
+    ]
+    if image.hasDefaults, let defaults = try? ContainerSpec(wire: image.defaults) {
+      fields["Config"] = Value(fields: Self.config(of: defaults))
+      for (key, part) in zip(["Os", "Architecture", "Variant"], image.platform.split(separator: "/")) {
+        fields[key] = Value(String(part))
+      }
+    }
+    return Value(fields: fields)
   }
 
   private func describe(_ volume: Warren_V1_Volume) -> Value {
@@ -150,6 +190,25 @@ struct Inspection {
       "Name": Value(network.name), "Id": Value(network.id), "Driver": "bridge", "Scope": "local",
       "Internal": Value(network.internal), "Labels": Value(texts: network.composeLabels),
     ])
+  }
+}
+
+extension ContainerSpec {
+  /// Returns the spec with the image's settings wherever it has none of its own.
+  fileprivate func filled(from image: ContainerSpec) -> ContainerSpec {
+    var spec = self
+    // An entrypoint of the container's own also drops the image's command.
+    if args.isEmpty, entrypoint == nil { spec.args = image.args }
+    spec.entrypoint = entrypoint ?? image.entrypoint
+    let overridden = Set(env.map(\.keyAndValue.key) + options.unsetEnv)
+    spec.env += image.env.filter { !overridden.contains($0.keyAndValue.key) }
+    spec.labels.merge(image.labels) { own, _ in own }
+    for field in [\ContainerSpec.user, \.workingDirectory, \.stopSignal] where spec[keyPath: field].isEmpty {
+      spec[keyPath: field] = image[keyPath: field]
+    }
+    spec.mounts += image.mounts
+    spec.options.exposedPorts += image.options.exposedPorts
+    return spec
   }
 }
 

@@ -2,25 +2,9 @@ import ArgumentParser
 import ClusterModel
 import CommandKit
 import Deploying
+import Manifests
 import WarrenAPI
 import WarrenProto
-
-struct DockerStart: AsyncParsableCommand {
-  static let configuration = CommandConfiguration(
-    commandName: "start", abstract: "Start stopped containers.",
-    discussion: example("warren docker start shop-db-1"))
-
-  @Argument(help: "Names or ids.") var containers: [String]
-
-  func run() async throws {
-    try await ContainerIndex.connected { index in
-      let named = try containers.map(index.findEvenIfUnstarted)
-      try index.requireNoRun(among: named)
-      try await index.control(.start, named)
-    }
-    containers.forEach(Terminal.safeLine)
-  }
-}
 
 struct DockerStop: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -32,11 +16,17 @@ struct DockerStop: AsyncParsableCommand {
     name: [.customShort("t"), .long, .customLong("time")],
     help: ArgumentHelp("Time until SIGKILL.", valueName: "seconds"))
   var timeout: Int32?
+  @Option(name: .shortAndLong, help: "In place of the container's stop signal.", transform: SignalName.parse)
+  var signal = ""
 
   func run() async throws {
     try await ContainerIndex.connected { index in
       let named = try containers.map(index.findEvenIfUnstarted)
-      try await index.control(.stop, named, seconds: timeout)
+      try await index.control(.stop, named, seconds: timeout, signal: signal)
+      for run in named where run.task.run != nil && run.state == .running && !signal.isEmpty {
+        try await ServiceControlCall(client: index.client, options: index.options)
+          .send(signal, toTask: run.task.id.rawValue)
+      }
       try await index.endRuns(among: named)
     }
     containers.forEach(Terminal.safeLine)
@@ -53,12 +43,15 @@ struct DockerRestart: AsyncParsableCommand {
     name: [.customShort("t"), .long, .customLong("time")],
     help: ArgumentHelp("Time until SIGKILL.", valueName: "seconds"))
   var timeout: Int32?
+  @Option(name: .shortAndLong, help: "In place of the container's stop signal.", transform: SignalName.parse)
+  var signal = ""
 
   func run() async throws {
     try await ContainerIndex.connected { index in
       let named = try containers.map(index.findEvenIfUnstarted)
-      try index.requireNoRun(among: named)
-      try await index.control(.restart, named, seconds: timeout)
+      try index.requireNoRun(among: named.filter { !index.canRunAsService($0) })
+      try await index.control(.restart, named, seconds: timeout, signal: signal)
+      try await index.runAsServices(among: named)
     }
     containers.forEach(Terminal.safeLine)
   }
@@ -75,7 +68,7 @@ struct DockerKill: AsyncParsableCommand {
   func run() async throws {
     try await ContainerIndex.connected { index in
       let named = try containers.map(index.find)
-      if let stopped = named.first(where: { $0.state == .exited }) {
+      if let stopped = named.first(where: \.isAtRest) {
         throw WarrenError(.failedPrecondition, "container \(stopped.name) is not running; no signal was sent")
       }
       let ends = ServiceControlCall.isKill(signal)
@@ -90,13 +83,14 @@ struct DockerKill: AsyncParsableCommand {
 }
 
 extension ContainerIndex {
-  fileprivate func control(
-    _ action: Warren_V1_ControlServicesRequest.Action, _ named: [ProjectContainer], seconds: Int32? = nil
+  func control(
+    _ action: Warren_V1_ControlServicesRequest.Action, _ named: [ProjectContainer], seconds: Int32? = nil,
+    signal: String = ""
   ) async throws {
     let services = try services(of: named)
     if services.isEmpty { return }
     try await ServiceControlCall(client: client, options: options, untilStarted: true)
-      .run(action, on: services.map(\.spec.name), grace: seconds.map(StopTimeout.grace))
+      .run(action, on: services.map(\.spec.name), grace: seconds.map(StopTimeout.grace), signal: signal)
     if action == .stop || action == .kill { try await removeAfterExit(services) }
   }
 }

@@ -12,7 +12,8 @@ package struct DockerGroup: AsyncParsableCommand {
       DockerPs.self, DockerLogs.self, DockerExec.self, DockerInspect.self, DockerCp.self, DockerStart.self,
       DockerStop.self, DockerRestart.self, DockerKill.self, DockerRm.self, DockerStats.self, DockerRun.self,
       DockerPort.self, DockerTop.self, DockerImages.self, DockerPull.self, DockerBuild.self, DockerTag.self,
-      DockerRmi.self, RegistryLoginCommand.self, DockerContainerGroup.self, DockerImageGroup.self,
+      DockerRmi.self, DockerCreate.self, DockerWait.self, DockerLoad.self, RegistryLoginCommand.self,
+      RegistryLogout.self, DockerContainerGroup.self, DockerImageGroup.self,
       DockerBuilderGroup.self,
       DockerVolumeGroup.self, DockerNetworkGroup.self, DockerSystemGroup.self, DockerInfo.self, DockerVersion.self,
     ])

@@ -15,6 +15,8 @@ struct DockerLogs: AsyncParsableCommand {
   @Option(name: [.customShort("n"), .long], help: "Only this many lines from the end.") var tail = "all"
   @Option(help: "Only lines since a time or for an age, for example 10m.", transform: DockerTime.parse)
   var since: Google_Protobuf_Timestamp?
+  @Option(help: "Only lines before a time or an age.", transform: DockerTime.parse)
+  var until: Google_Protobuf_Timestamp?
   @Flag(name: .shortAndLong, help: "Show when each line was written.") var timestamps = false
 
   func validate() throws {
@@ -25,9 +27,15 @@ struct DockerLogs: AsyncParsableCommand {
     let (found, options) = try await ContainerIndex.connected { (try $0.find(container), $0.options) }
     var request = Warren_V1_ServiceLogsRequest()
     request.task = found.task.id.rawValue
-    request.follow = follow && found.state != .exited
+    let end = until.map { Timestamp(wire: $0) }
+    request.follow = follow && !found.isAtRest && end.map { .now < $0 } ?? true
     if let count = UInt32(tail) { request.tail = count }
     if let since { request.since = since }
-    try await LogPrinter(format: .table, timestamps: timestamps, prefix: false).print(request, options)
+    let printer = LogPrinter(format: .table, timestamps: timestamps, prefix: false, until: end)
+    guard request.follow, let end else { return try await printer.print(request, options) }
+    do {
+      // The extra second lets the last lines arrive.
+      try await withDeadline(end - .now + .seconds(1)) { [request] in try await printer.print(request, options) }
+    } catch is DeadlineExceeded {}
   }
 }

@@ -19,6 +19,7 @@ struct DockerPs: AsyncParsableCommand {
     try await ContainerIndex.connected { index in
       let showsAll = all || list.hasFilter("status") || list.hasFilter("exited")
       let shown = index.containers.filter { showsAll || [.running, .restarting].contains($0.state) }
+        .filter { $0.state != .exited || $0.labels[ServiceSpec.autoRemoveLabel] == nil }
       var rows = shown.map { row($0, isAway: index.isAway($0)) }
       var columns = Self.columns
       if size || list.format.contains(".Size") {

@@ -1,11 +1,5 @@
 import ArgumentParser
-import ClientKit
-import ClusterModel
 import CommandKit
-import Foundation
-import SwiftProtobuf
-import WarrenAPI
-import WarrenProto
 
 struct DockerStats: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -13,47 +7,12 @@ struct DockerStats: AsyncParsableCommand {
     discussion: example("warren docker stats --no-stream"))
 
   @Argument(help: "Names or ids (default: all that run).") var containers: [String] = []
-  @Flag(help: "Print one sample and exit.") var noStream = false
-  @Option(help: "table, json, or a template such as '{{.Name}} {{.MemUsage}}'.") var format = "table"
-
-  private static let titles = [
-    "ID": "CONTAINER ID", "CPUPerc": "CPU %", "MemUsage": "MEM USAGE / LIMIT", "MemPerc": "MEM %", "NetIO": "NET I/O",
-    "BlockIO": "BLOCK I/O",
-  ]
+  @OptionGroup var stats: StatsOptions
 
   func run() async throws {
-    let fields = ["ID", "Name", "CPUPerc", "MemUsage", "MemPerc", "NetIO", "BlockIO", "PIDs"].map { "{{.\($0)}}" }
-    let template = ["table": "table " + fields.joined(separator: "\t"), "json": "{{json .}}"][format] ?? format
-    let live = LiveOutput(repeats: !noStream)
-    try await ContainerIndex.connected { first in
-      let chosen = Set(try containers.map(first.find).map(\.name))
-      var meter = UsageMeter()
-      // A rate needs two samples.
-      meter.add(try await first.client.usage(first.options.callOptions).usage)
-      try await Task.sleep(for: .seconds(1))
-      try await live.poll {
-        let index = try await ContainerIndex(first.client, first.options)
-        meter.add(try await index.client.usage(index.options.callOptions).usage)
-        let usage = Dictionary(meter.rows(by: .task).map { ($0.taskID, $0) }) { $1 }
-        let records = index.containers.filter { chosen.isEmpty || chosen.contains($0.name) }.compactMap { container in
-          usage[container.task.id.rawValue].map { Self.record($0, name: container.name, index.nodes) }
-        }
-        return try RecordFormat.render(records, template: template, titles: Self.titles)
-      }
+    try await ContainerIndex.connected { index in
+      let chosen = Set(try containers.map(index.find).map(\.name))
+      try await stats.show(index.client, index.options) { chosen.isEmpty || chosen.contains($0.name) }
     }
-  }
-
-  private static func record(_ usage: Warren_V1_Usage, name: String, _ nodes: [ClusterNode]) -> Google_Protobuf_Struct {
-    let machine = nodes.first { $0.id.rawValue == usage.nodeID }?.description.resources.memoryBytes ?? 0
-    let limit = usage.memoryLimitBytes > 0 ? usage.memoryLimitBytes : machine
-    let pair = { (first: Int64, second: Int64) in "\(ByteCount.text(first)) / \(ByteCount.text(second))" }
-    return Google_Protobuf_Struct(texts: [
-      "ID": usage.taskID, "Container": usage.taskID, "Name": name,
-      "CPUPerc": String(format: "%.2f%%", usage.cpuPercent),
-      "MemUsage": pair(usage.memoryBytes, limit),
-      "MemPerc": String(format: "%.2f%%", 100 * Double(usage.memoryBytes) / Double(max(limit, 1))),
-      "NetIO": pair(usage.networkReceivedBytes, usage.networkSentBytes),
-      "BlockIO": pair(usage.diskReadBytes, usage.diskWrittenBytes), "PIDs": "\(usage.processes)",
-    ])
   }
 }

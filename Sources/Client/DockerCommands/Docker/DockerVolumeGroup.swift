@@ -53,22 +53,27 @@ struct DockerVolumeLs: AsyncParsableCommand {
 
   func run() async throws {
     try await ContainerIndex.connected { index in
-      let volumes = try await index.client.volumesIfAny(index.options.callOptions).sorted(on: \.name)
-      let rows = volumes.map { volume in
-        ListOptions.Row(
-          record: .init(texts: [
-            "Name": volume.name, "Driver": "local", "Scope": "local", "Labels": volume.composeLabels.labelText,
-            "Mountpoint": Inspection(index: index).mountpoint(of: volume),
-          ]),
-          attributes: [
-            "name": [volume.name], "label": volume.composeLabels.labelAttributes, "driver": ["local"],
-            "dangling": ["\(volume.services.isEmpty)"],
-          ])
-      }
-      try list.print(
-        rows, filters: ["name", "label", "driver", "dangling"], id: "Name",
-        columns: ["Driver": "DRIVER", "Name": "VOLUME NAME"])
+      try list.print(volumes: try await index.client.volumesIfAny(index.options.callOptions), in: index)
     }
+  }
+}
+
+extension ListOptions {
+  func print(volumes: [Warren_V1_Volume], in index: ContainerIndex) throws {
+    let rows = volumes.sorted(on: \.name).map { volume in
+      Row(
+        record: .init(texts: [
+          "Name": volume.name, "Driver": "local", "Scope": "local", "Labels": volume.composeLabels.labelText,
+          "Mountpoint": Inspection(index: index).mountpoint(of: volume),
+        ]),
+        attributes: [
+          "name": [volume.name], "label": volume.composeLabels.labelAttributes, "driver": ["local"],
+          "dangling": ["\(volume.services.isEmpty)"],
+        ])
+    }
+    try print(
+      rows, filters: ["name", "label", "driver", "dangling"], id: "Name",
+      columns: ["Driver": "DRIVER", "Name": "VOLUME NAME"])
   }
 }
 

@@ -30,7 +30,7 @@ struct AttachedUp: Sendable {
     self.project = project
     self.attaching = attaching
     self.client = client
-    began = try await client.call { try await $0.checkDeploy(.init(), options: project.options.callOptions) }.checkedAt
+    began = try await client.leaderTime(project.options)
     earlierExits = try await project.containers(of: project.deployed([], client), client)
       .reduce(into: [:]) { $0[$1.task.id] = $1.task.status.lastExit?.at }
   }
@@ -43,15 +43,18 @@ struct AttachedUp: Sendable {
     logs.request.since = began
     logs.hasPrefix = !attaching.noLogPrefix
     logs.hasTimestamps = attaching.timestamps
-    return try await logs.follow {
+    // As in Compose, naming services keeps the command from waiting for their dependencies, and from stopping them.
+    let own = named.isEmpty ? services : services.filter { named.map(project.serviceName).contains($0.spec.name) }
+    let watched = named.isEmpty && !shown.isEmpty ? shown : own
+    return try await logs.follow { _ in
       var exit: Exit?
       do {
-        exit = try await Self.untilSignal { try await watch(shown.isEmpty ? services : shown, among: services) }
+        exit = try await Self.untilSignal { try await watch(watched, among: services) }
       } catch is Interrupted {
-        try await stop(services)
+        try await stop(own)
         return ExitCodes.interrupted
       }
-      if exit != nil { try await stop(services) }
+      if exit != nil { try await stop(own) }
       guard let key = attaching.exitCodeFrom, project.serviceName(key) != exit?.service else {
         return exit?.code ?? 0
       }
@@ -73,25 +76,28 @@ struct AttachedUp: Sendable {
     var exits = earlierExits
     var status: Exit?
     var isStarting = true
-    try await ProjectWatch(project: project, services: watched, client: client).run { containers in
+    var told: Set<String> = []
+    try await ProjectWatch(project: project, names: Set(watched.map(\.spec.name)), client: client).run { containers in
       for container in containers {
         let task = container.task
         guard let exit = task.status.lastExit, exit.at != exits[task.id], container.hasExitedOnce else { continue }
         exits[task.id] = exit.at
         Terminal.note("\(container.name.trimmingPrefix("\(project.name)-")) exited with code \(exit.code)")
+        if let note = task.rerunNote, told.insert(note).inserted { Terminal.notes([note]) }
         let isAwaited = exit.code == 0 && jobs.contains(task.serviceName)
         if status == nil, !isAwaited, attaching.aborts(on: exit.code) {
           status = Exit(service: task.serviceName, code: exit.code)
         }
       }
-      if status == nil, isStarting { isStarting = try await checkStart(of: services) }
+      if status == nil, isStarting { isStarting = try await checkStart(of: services, told: &told) }
       return status == nil
     }
     return status
   }
 
   /// Returns whether any container has yet to start, and throws if one cannot start.
-  private func checkStart(of services: [Warren_V1_Service]) async throws -> Bool {
+  /// - Parameter told: the notes that have been printed already.
+  private func checkStart(of services: [Warren_V1_Service], told: inout Set<String>) async throws -> Bool {
     let request = Warren_V1_CheckDeployRequest.with {
       $0.serviceIds = services.map(\.id)
       $0.since = began
@@ -100,6 +106,7 @@ struct AttachedUp: Sendable {
     }
     let verdict = try await client.call { try await $0.checkDeploy(request, options: project.options.callOptions) }
     if let failure = verdict.failures.first { throw WarrenError(.failedPrecondition, failure.text) }
+    Terminal.notes(verdict.progress.flatMap(\.setbacks).map(\.text).filter { told.insert($0).inserted })
     return !verdict.waiting.isEmpty
   }
 

@@ -80,7 +80,8 @@ struct Project: Sendable {
   ) -> [ProjectContainer] {
     let byService = Dictionary(grouping: tasks, by: \.serviceID.rawValue)
     return services.flatMap { service in
-      byService[service.id, default: []].filter { $0.isOneOff ? withOneOffs : $0.desiredState == .running }
+      byService[service.id, default: []]
+        .filter { $0.isOneOff ? withOneOffs && !$0.awaitsRemoval : $0.desiredState == .running }
         .sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
         .map { ProjectContainer($0, in: self, serviceLabels: service.spec.labels) }
     }
@@ -123,6 +124,22 @@ struct Project: Sendable {
     let names = services.map(\.spec.name)
     let anonymous = try await client.volumesIfAny(options.callOptions).filter { names.contains($0.owner.serviceName) }
     try await client.finish(anonymous, options.callOptions) { $0.services.isEmpty }
+  }
+
+  /// - Parameter isDown: whether the stack keeps its volumes, and is remembered for the next `up`.
+  func deleteStack(isDown: Bool, withVolumes: Bool = false, _ client: WarrenClient) async throws {
+    let operations: [Warren_V1_Operation]
+    do {
+      operations = try await client.deleteStacks(
+        [name], withVolumes: withVolumes, now: false, isDown: isDown, options.callOptions)
+    } catch  where ErrorKind(error) == .notFound { return Terminal.notes(["project \(name) is not deployed"]) }
+    for started in operations {
+      let operation = try await OperationWait(client: client, timeout: options.convergenceTimeout).wait(for: started)
+      // Skip the cleanup report if a later step deletes the volumes: the report would list them as kept.
+      if isDown || withVolumes { operation.printCleanup(isText: false) }
+      try operation.requireSuccess()
+    }
+    Terminal.note("✓ Stack deleted: \(name)")
   }
 
   private static func require(_ named: [String], among keys: [String]) throws(WarrenError) {

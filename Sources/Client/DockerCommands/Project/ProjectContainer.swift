@@ -37,9 +37,13 @@ struct ProjectContainer: Sendable {
   var state: State {
     let status = task.status
     if status.state == .running || status.state == .stopping { return .running }
+    if task.control.isOnlyCreated { return .created }
     if status.state.isTerminal || status.isStopped { return .exited }
     return hasExitedOnce ? .restarting : .created
   }
+
+  /// Whether the container will not run unless it is started.
+  var isAtRest: Bool { state == .exited || task.control.isOnlyCreated }
 
   /// Whether the container has run and exited. False if its last recorded exit was a failure to start.
   var hasExitedOnce: Bool { task.status.lastExit.map { $0.cause != .couldNotStart } ?? false }
@@ -53,7 +57,7 @@ struct ProjectContainer: Sendable {
     case .running: return "Up \(age)" + (health.isEmpty ? "" : " (\(health == "starting" ? "health: " : "")\(health))")
     case .exited: return "Exited (\(exitCode)) \(age) ago"
     case .restarting: return "Restarting (\(exitCode)) \(age) ago"
-    default: return "Created" + (task.status.message.isEmpty ? "" : ": \(task.status.message)")
+    default: return "Created" + (task.status.message.isEmpty || isAtRest ? "" : ": \(task.status.message)")
     }
   }
 

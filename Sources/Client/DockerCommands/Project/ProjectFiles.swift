@@ -46,23 +46,27 @@ struct ProjectFiles {
     }
   }
 
-  func json(of keys: Set<String>) throws -> String {
-    try reader.mergedJSON(project.name, from: sources, services: Array(keys))
+  func json(of keys: Set<String>, keepingVariables: Bool = false) throws -> String {
+    var reader = reader
+    reader.keepsVariables = keepingVariables
+    return try reader.mergedJSON(project.name, from: sources, services: Array(keys))
+  }
+
+  func mentionedVariables() throws -> [VariableMention] { try reader.mentionedVariables(project.name, from: sources) }
+
+  /// The variables that the files are read with: those of the env files and of this process.
+  func variables() throws -> [String: String] {
+    var variables = try reader.variablesOfFiles().merging(ProcessInfo.processInfo.environment) { $1 }
+    variables["COMPOSE_PROJECT_NAME"] = project.name
+    return variables
   }
 
   /// Whether a variable such as `COMPOSE_REMOVE_ORPHANS` is true.
   func isOn(_ variable: String) throws -> Bool { try reader.setting(variable).flatMap(FlagTable.boolean) == true }
 
   private static func reader(_ common: ProjectOptions) -> DocumentReader {
-    let environment = ProcessInfo.processInfo.environment
     var reader = common.compose.reader
     reader.projectDirectory = common.projectDirectory
-    if reader.environmentFiles.isEmpty {
-      reader.environmentFiles = environment["COMPOSE_ENV_FILES"]?.split(separator: ",").map(String.init) ?? []
-    }
-    if reader.environmentFiles.isEmpty, environment["COMPOSE_DISABLE_ENV_FILE"].flatMap(FlagTable.boolean) == true {
-      reader.environmentFiles = ["/dev/null"]
-    }
     return reader
   }
 

@@ -15,61 +15,107 @@ struct ProjectLogs: Sendable {
   var request = Warren_V1_ServiceLogsRequest()
   var hasPrefix = true
   var hasTimestamps = false
+  /// Whether a container's standard error goes to standard error, as with `docker run`.
+  var keepsStreams = false
   var includes: @Sendable (Warren_V1_LogEntry) -> Bool = { _ in true }
 
-  /// The time of the last line that was read, by task id.
-  private final class Positions: Sendable {
-    let times = Mutex<[String: Timestamp]>([:])
+  /// How far the logs of one service have been read.
+  private final class Reading: Sendable {
+    let request: Warren_V1_ServiceLogsRequest
+    let serviceName: String
+    /// The position in each task's log, by task id.
+    let marks = Mutex<[String: LogMark]>([:])
+    /// The positions at which the current call began. They are used up as its lines are skipped.
+    let printed = Mutex<[String: LogMark]>([:])
+
+    init(of serviceID: String, named name: String, _ request: Warren_V1_ServiceLogsRequest) {
+      var request = request
+      request.service = serviceID
+      self.request = request
+      serviceName = name
+    }
   }
+
+  /// Keeps the long lines of two services from interleaving.
+  private static let output = Mutex(())
 
   /// Prints the logs of all services. An error, such as an unreachable node, is thrown only at the end.
   func print(_ client: WarrenClient) async throws {
     var failure: (any Error)?
     for service in services {
-      do { try await read(service, request, Positions(), over: client) } catch { failure = error }
+      let reading = Reading(of: service.id, named: service.spec.name, request)
+      do { try await read(reading, reading.request, over: client) } catch { failure = error }
     }
     if let failure { throw failure }
   }
 
   /// Follows the logs until `body` ends, and then prints any lines that had not arrived yet.
-  func follow<Value: Sendable>(during body: () async throws -> Value) async throws -> Value {
+  /// - Parameter body: gets a function that also follows the service of a container which has appeared since.
+  func follow<Value: Sendable>(
+    during body: (_ add: (ProjectContainer) -> Void) async throws -> Value
+  ) async throws -> Value {
     Terminal.endWithReader()
-    let positions = Positions()
-    var following = request
-    following.follow = true
-    let result = await withTaskGroup(of: Void.self, returning: Result<Value, any Error>.self) { [following] group in
+    var readings = services.map { Reading(of: $0.id, named: $0.spec.name, request) }
+    var whole = request
+    whole.clearTail()
+    let result = await withTaskGroup(of: Void.self, returning: Result<Value, any Error>.self) { group in
       defer { group.cancelAll() }
-      for service in services {
-        group.addTask {
-          do { try await read(service, following, positions) } catch {
-            if Task.isCancelled || error is ExitCode || ErrorKind(error) == .notFound { return }
-            Terminal.notes(["the log of \(service.spec.name) is no longer followed; \(error)"])
-          }
-        }
-      }
-      do { return .success(try await body()) } catch { return .failure(error) }
+      for reading in readings { group.addTask { await follow(reading) } }
+      do {
+        return .success(
+          try await body { container in
+            let id = container.task.serviceID.rawValue
+            if readings.contains(where: { $0.request.service == id }) { return }
+            let reading = Reading(of: id, named: container.task.serviceName, whole)
+            readings.append(reading)
+            group.addTask { await follow(reading) }
+          })
+      } catch { return .failure(error) }
     }
-    for service in services { try? await read(service, request, positions) }
+    for reading in readings { await finish(reading) }
     return try result.get()
   }
 
+  private func follow(_ reading: Reading) async {
+    var following = reading.request
+    following.follow = true
+    await reportingFailure(of: reading) { try await read(reading, following) }
+  }
+
+  private func finish(_ reading: Reading) async {
+    var rest = reading.request
+    // The last lines of the log would leave a gap after those that have been printed.
+    if rest.hasTail, let since = reading.marks.withLock({ $0.values.map(\.at).min() }) {
+      rest.clearTail()
+      rest.since = since.wire
+    }
+    await reportingFailure(of: reading) { try await read(reading, rest) }
+  }
+
+  private func reportingFailure(of reading: Reading, _ work: () async throws -> Void) async {
+    do { try await work() } catch {
+      if Task.isCancelled || error is ExitCode || ErrorKind(error) == .notFound { return }
+      Terminal.notes(["lines of \(reading.serviceName) may be missing; \(error)"])
+    }
+  }
+
+  /// Prints the lines that no earlier call has printed.
   /// - Parameter client: nil makes a new connection, and another after each restart of the daemon.
   private func read(
-    _ service: Warren_V1_Service, _ request: Warren_V1_ServiceLogsRequest, _ positions: Positions,
-    over client: WarrenClient? = nil
+    _ reading: Reading, _ request: Warren_V1_ServiceLogsRequest, over client: WarrenClient? = nil
   ) async throws {
-    var request = request
-    request.service = service.id
-    let printed = positions.times.withLock { $0 }
+    reading.printed.withLock { printed in printed = reading.marks.withLock { $0 } }
     let width = services.map { label(of: $0.spec.name, number: "1").count }.max() ?? 0
     try await LogSubscription { entry in
       let time = Timestamp(wire: entry.at)
-      if let last = printed[entry.taskID], time <= last { return }
-      positions.times.withLock { times in
-        times[entry.taskID] = max(time, times[entry.taskID] ?? time)
-        // Write under the lock, so that long lines of two services do not interleave.
-        if includes(entry) { Terminal.write(bytes: line(entry, width: width)) }
+      if reading.printed.withLock({ $0[entry.taskID]?.covers(time) }) == true { return }
+      reading.marks.withLock { marks in
+        if marks[entry.taskID]?.advance(to: time) == nil {
+          marks[entry.taskID] = LogMark(at: time, isTail: request.hasTail)
+        }
       }
+      let stream: Terminal.Stream = keepsStreams && entry.stream == .stderr ? .error : .output
+      if includes(entry) { Self.output.withLock { _ in Terminal.write(bytes: line(entry, width: width), to: stream) } }
       try Terminal.show("")
     } onNote: {
       Terminal.notes([$0])

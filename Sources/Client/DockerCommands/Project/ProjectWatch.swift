@@ -7,17 +7,18 @@ import WarrenProto
 /// Watches the containers of services until none will run again.
 struct ProjectWatch: Sendable {
   let project: Project
-  let services: [Warren_V1_Service]
+  /// The names of the services, which may be deployed only later; nil for all services of the project.
+  let names: Set<String>?
   let client: WarrenClient
 
   /// Polls the containers, and tolerates a restart of the daemon.
   /// - Parameter goesOn: receives the current containers, and ends the watch early by returning false.
   func run(_ goesOn: ([ProjectContainer]) async throws -> Bool) async throws {
-    let ids = Set(services.map(\.id))
     var answeredAt = ContinuousClock.now
     while true {
       do {
-        let services = try await project.deployed(withOrphans: true, client).filter { ids.contains($0.id) }
+        let services = try await project.deployed(withOrphans: true, client)
+          .filter { names?.contains($0.spec.name) ?? true }
         let containers = try await project.containers(of: services, client)
         guard try await goesOn(containers) else { return }
         if services.allSatisfy({ Self.hasEnded($0, among: containers.map(\.task)) }) { return }

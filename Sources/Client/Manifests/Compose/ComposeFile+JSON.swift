@@ -9,10 +9,10 @@ extension ComposeFile {
       entry.key == "services"
         ? entry.with(entry.value.replaced(by: .entries(try entry.value.entries().filter(isShown)))) : entry
     }
-    return try Self.json(root.replaced(by: .entries([name] + sections)))
+    return try json(root.replaced(by: .entries([name] + sections)))
   }
 
-  private static func json(_ value: DocumentValue) throws -> String {
+  private func json(_ value: DocumentValue) throws -> String {
     if value.isNull { return "null" }
     if value.isList { return "[" + (try value.list().map(json).joined(separator: ",")) + "]" }
     if value.isMapping {
@@ -23,10 +23,11 @@ extension ComposeFile {
     // Quote a file mode that came from a variable: it is octal, and a JSON number would be read as decimal.
     let isNumber = Int32(text)?.description == text && (value.isLiteral || !value.name.hasSuffix(".mode"))
     let isLiteral = text == "true" || text == "false" || isNumber
-    return isLiteral && value.node.scalar?.style == .plain ? text : try quoted(text.replacing("$", with: "$$"))
+    if isLiteral, value.node.scalar?.style == .plain { return text }
+    return try quoted(reading.reader.keepsVariables ? text : text.replacing("$", with: "$$"))
   }
 
-  private static func quoted(_ text: String) throws -> String {
+  private func quoted(_ text: String) throws -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .withoutEscapingSlashes
     return String(decoding: try encoder.encode(text), as: UTF8.self)

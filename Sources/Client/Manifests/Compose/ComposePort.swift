@@ -60,27 +60,16 @@ struct ComposePort {
     return ports
   }
 
-  /// Pairs each port of the host's range with the matching port of the container's range.
   private func pairs(_ reading: ComposeReading) throws -> [(String, String)] {
-    let isAssigned = host.isEmpty || host == "0"
-    if !host.contains("-"), !container.contains("-") { return [(isAssigned ? "0" : host, container)] }
-    guard let right = Self.range(container), let left = isAssigned ? right : Self.range(host),
-      left.count == right.count || right.count == 1
-    else {
-      throw value.error(
-        "'\(host):\(container)' are not two ranges of as many ports; use for example 3000-3005:3000-3005")
-    }
-    if right.count > TaskSpec.mostPorts {
+    let pairs: [(host: String, container: String)]
+    do { pairs = try PortText.pairs(host: host, container: container) } catch { throw value.error("\(error)") }
+    if pairs.count > TaskSpec.mostPorts {
       try reading.leaveOut(value, "a service publishes at most \(TaskSpec.mostPorts) ports; use network_mode: host")
       return []
     }
-    if left.count > right.count { reading.note(value, "publishes \(left.lowerBound), the first port of the range") }
-    return zip(left, right).map { (isAssigned ? "0" : String($0), String($1)) }
-  }
-
-  private static func range(_ text: String) -> ClosedRange<UInt16>? {
-    let ends = text.fields(separator: "-").map { UInt16($0) }
-    guard ends.count <= 2, let first = ends.first ?? nil, let last = ends.last ?? nil, first <= last else { return nil }
-    return first...last
+    if let only = pairs.first, pairs.count == 1, let hosts = PortText.range(host), hosts.count > 1 {
+      reading.note(value, "publishes \(only.host), the first port of the range")
+    }
+    return pairs
   }
 }

@@ -93,6 +93,7 @@ final class ComposeReading {
       for (key, value) in entries ?? [] { values[key] = value }
       scope.variables = ComposeVariables(budget: budget) { [values] in lookup($0) ?? values[$0] }
     }
+    scope.fromFiles = values
     return scope
   }
 }

@@ -3,6 +3,8 @@ struct ComposeScope {
   var directory: String
   var variables: ComposeVariables
   let reading: ComposeReading
+  /// The variables that the scope's env files set.
+  var fromFiles: [String: String] = [:]
 
   /// Returns a copy of this scope that looks up unset variables in `others`.
   func fallingBack(on others: [String: String]) -> ComposeScope {
@@ -12,6 +14,7 @@ struct ComposeScope {
   }
 
   func expand(_ text: String, at place: Place) throws -> String {
+    if reading.reader.keepsVariables { return text }
     do throws(ValueError) {
       return try variables.expand(text) { reading.warnOfMissing($0, at: place) }
     } catch { throw DocumentError(place, error.description) }

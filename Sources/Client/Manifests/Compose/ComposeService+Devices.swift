@@ -5,7 +5,10 @@ extension ComposeService {
   mutating func addDevices(_ value: DocumentValue) throws { add(try value.list().map(Self.device)) }
 
   mutating func addGPUs(_ value: DocumentValue) throws {
-    guard value.isList else { return add(try value.text { try DeviceRequest(count: $0).names() }) }
+    guard value.isList else {
+      takesAnyGPUVendor = true
+      return add(try value.text { try DeviceRequest(count: $0).names() })
+    }
     for item in try value.list() { try addRequest(item, isForGPUs: true) }
   }
 
@@ -36,6 +39,7 @@ extension ComposeService {
     guard DeviceRequest.drivers.contains(request.driver), isForGPUs || !request.driver.isEmpty else {
       return try reading.leaveOut(item, "use the driver nvidia, amd or cdi, or name the device's files under devices")
     }
+    takesAnyGPUVendor = request.driver.isEmpty
     if let options = try item.field("options") { reading.note(options, "has no effect on a CDI device") }
     do { add(try request.names()) } catch let error as ValueError { throw item.error(error.description) }
   }

@@ -60,11 +60,7 @@ extension ComposeService {
 
   /// The keys that take effect only in a stack. `warren apply` accepts and ignores them.
   static let stackSetters: [String: Setter] = [
-    "cpu_shares": { service, value in
-      // Clamp to the kernel's range, as Docker does.
-      let shares = try value.integer()
-      service.options.cpuShares = shares == 0 ? 0 : min(max(shares, 2), 262_144)
-    },
+    "cpu_shares": { $0.options.cpuShares = ContainerOptions.clampedShares(try $1.integer()) },
     "memswap_limit": { $0.options.memorySwapBytes = try $1.text() == "-1" ? -1 : $1.text(ByteSize.parse) },
     "oom_score_adj": { $0.options.oomScoreAdjust = try $1.integer(-1000...1000) },
   ]

@@ -102,9 +102,7 @@ extension ComposeService {
             ("service_completed_successfully", .completed),
           ])
         case "required": dependency.isRequired = try field.value.flag()
-        case "restart":
-          guard try field.value.flag() else { break }
-          reading.warn(field.value, "has no effect: \(key) runs on when \(entry.key) is updated, and must reconnect")
+        case "restart": dependency.restarts = try field.value.flag()
         default: throw DocumentError.unknown(field, ["condition", "required", "restart"])
         }
       }

@@ -11,6 +11,8 @@ struct ComposeService {
     let place: Place
     var isRequired = true
     var condition = Condition.started
+    /// Whether the service restarts when the dependency is replaced.
+    var restarts = false
   }
 
   /// The service's name in the Compose file.
@@ -38,6 +40,7 @@ struct ComposeService {
   /// The `volumes_from` items that `ComposeVolumeSharing` has not yet resolved into `volumes`.
   var volumesFrom: [ComposeVolumeSharing.Item] = []
   var build: ImageBuild?
+  var takesAnyGPUVendor = false
 
   var reading: ComposeReading { resources.reading }
 
@@ -122,7 +125,8 @@ struct ComposeService {
   private func linkDependencies(among siblings: ComposeSiblings) -> [Dependency] {
     guard followsCompose, !siblings.linksFormCycle else { return [] }
     let names = Set(links.map(\.service)).subtracting(dependencies.map(\.name))
-    return names.sorted().filter { siblings.namesByKey[$0] != nil }.map { Dependency(name: $0, place: place) }
+    return names.sorted().filter { siblings.namesByKey[$0] != nil }
+      .map { Dependency(name: $0, place: place, restarts: true) }
   }
 
   func declared(among siblings: ComposeSiblings, project: ComposeProject) throws -> DeclaredService {
@@ -183,6 +187,7 @@ struct ComposeService {
           dependency.place, "service \(key) depends on '\(dependency.name)', \(reason), or leave it out")
       }
       spec.startsAfter.append(resources.scoped(dependency.name))
+      if dependency.restarts { spec.restartsWith.append(resources.scoped(dependency.name)) }
       switch dependency.condition {
       case .started: if reading.isStack { spec.startsAfterStart.append(resources.scoped(dependency.name)) }
       case .healthy: break
@@ -193,6 +198,7 @@ struct ComposeService {
     var declared = DeclaredService(spec: spec, place: place, build: build, localTargets: localTargets, project: project)
     for volume in volumes { declared.homePaths[volume.mount.target] = volume.homePath }
     declared.gatewayOrder = gatewayOrder
+    declared.takesAnyGPUVendor = takesAnyGPUVendor
     return declared
   }
 }

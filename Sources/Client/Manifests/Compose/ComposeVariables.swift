@@ -91,7 +91,7 @@ struct ComposeVariables {
   }
 
   /// Consumes the text up to the matching `}`. The text may contain other variables and braces.
-  private static func word(_ rest: inout ArraySlice<Unicode.Scalar>, of name: String) throws(ValueError) -> ArraySlice<
+  static func word(_ rest: inout ArraySlice<Unicode.Scalar>, of name: String) throws(ValueError) -> ArraySlice<
     Unicode.Scalar
   > {
     var depth = 0
@@ -108,7 +108,7 @@ struct ComposeVariables {
     ("a"..."z").contains(scalar) || ("A"..."Z").contains(scalar) || scalar == "_"
   }
 
-  private static func name(_ rest: inout ArraySlice<Unicode.Scalar>) -> String {
+  static func name(_ rest: inout ArraySlice<Unicode.Scalar>) -> String {
     let name = rest.prefix { beginsName($0) || ("0"..."9").contains($0) }
     rest = rest.dropFirst(name.count)
     return String(String.UnicodeScalarView(name))

@@ -11,6 +11,8 @@ package struct DeclaredService {
   package var localTargets: Set<String> = []
   /// The service's networks, in the order in which Docker considers them as its gateway.
   package var gatewayOrder: [String] = []
+  /// Whether its request for GPUs names no driver.
+  package var takesAnyGPUVendor = false
   /// The project of the service's Compose file; nil for a native file.
   var project: ComposeProject?
   /// Maps a mount's target to its source as written, for each source that begins with `~/`.

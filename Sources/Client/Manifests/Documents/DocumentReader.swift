@@ -19,6 +19,8 @@ package struct DocumentReader {
   package var onlyServices: Set<String>?
   /// The project's directory, which defaults to that of the stack's first file.
   package var projectDirectory: String?
+  /// Whether values keep their variables as written. Such values can be shown, but not deployed.
+  package var keepsVariables = false
 
   /// Reads this process's environment and the file system.
   package static var system: DocumentReader {
@@ -71,6 +73,13 @@ package struct DocumentReader {
     try withStack(name, from: sources) { try $0.json(services: services) }
   }
 
+  /// Returns the variables that the files mention, sorted by name.
+  package func mentionedVariables(_ name: String?, from sources: [DocumentSource]) throws -> [VariableMention] {
+    var reader = self
+    reader.keepsVariables = true
+    return try reader.withStack(name, from: sources) { try VariableMention.all(in: $0.root) }
+  }
+
   package func outline(_ name: String?, from sources: [DocumentSource]) throws -> ComposeOutline {
     try withStack(name, from: sources, ComposeOutline.init)
   }
@@ -118,6 +127,14 @@ package struct DocumentReader {
     let scope = try ComposeReading(self, [])
       .scope(in: projectDirectory ?? ".", environmentFiles: environmentFiles, lookup: environment)
     return scope.variables.lookup(name).flatMap { $0.isEmpty ? nil : $0 }
+  }
+
+  /// Returns the variables of the env files, which those of the process override.
+  package func variablesOfFiles() throws -> [String: String] {
+    try ComposeReading(self, []).scope(
+      in: projectDirectory ?? ".", environmentFiles: environmentFiles, lookup: environment
+    )
+    .fromFiles
   }
 
   /// Reads an env file by the rules of `docker run --env-file`.

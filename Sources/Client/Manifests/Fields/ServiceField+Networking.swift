@@ -50,7 +50,7 @@ extension ServiceField {
   ]
 
   /// - Parameter keepsDefault: whether a service that is only implicitly in the `default` network remains in it.
-  private static func join(_ name: String, keepsDefault: Bool) throws -> Change {
+  static func join(_ name: String, keepsDefault: Bool) throws -> Change {
     if let mode = modes.first(where: { $0.key == name })?.value {
       return { ($0.task.network, $0.task.networkOf) = (mode, "") }
     }

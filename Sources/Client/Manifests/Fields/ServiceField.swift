@@ -43,7 +43,7 @@ package struct ServiceField: Sendable {
   }
 
   /// The option of `service create`, without its dashes.
-  package let name: String
+  package internal(set) var name: String
   package let valueName: String
   package let help: String
   package let shape: Shape

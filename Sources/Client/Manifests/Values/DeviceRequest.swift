@@ -55,6 +55,15 @@ struct DeviceRequest {
 }
 
 extension ContainerSpec {
+  /// Adds the GPUs of Docker's `--gpus`.
+  /// - Parameter nodes: they decide the vendor, unless the request names it.
+  package mutating func addGPUs(_ request: String, among nodes: [ClusterNode]) throws {
+    var requested = ContainerSpec(image: "")
+    requested.devices = try DeviceRequest.parse(request)
+    if !request.contains("nvidia") { requested.chooseGPUVendor(among: nodes) }
+    devices = (devices + requested.devices).distinct(by: \.self)
+  }
+
   /// Adds the GPUs that `runtime: nvidia` asks for. Call this after the variables and the other devices are set.
   package mutating func addGPUsOfNVIDIARuntime() throws {
     // In Docker, an explicit request for GPUs overrides NVIDIA_VISIBLE_DEVICES.

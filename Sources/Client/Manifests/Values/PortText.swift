@@ -17,6 +17,34 @@ package enum PortText {
     return port
   }
 
+  /// Parses Docker's `--publish`, whose ports may be ranges and whose host port may be empty.
+  package static func parseRanges(_ text: String) throws -> [PublishedPort] {
+    guard let match = text.wholeMatch(of: /(?:(.*:)?([\d-]*):)?([\d-]+)(\/\w+)?/) else { return [try parse(text)] }
+    return try pairs(host: String(match.2 ?? ""), container: String(match.3)).map {
+      try parse("\(match.1 ?? "")\($0.host):\($0.container)\(match.4 ?? "")")
+    }
+  }
+
+  /// Pairs each port of the host's range with the matching port of the container's range. A single port of the
+  /// container gets the first port of the host's range.
+  static func pairs(host: String, container: String) throws(ValueError) -> [(host: String, container: String)] {
+    let isAssigned = host.isEmpty || host == "0"
+    if !host.contains("-"), !container.contains("-") { return [(isAssigned ? "0" : host, container)] }
+    guard let right = range(container), let left = isAssigned ? right : range(host),
+      left.count == right.count || right.count == 1
+    else {
+      throw ValueError(
+        "'\(host):\(container)' are not two ranges of as many ports; use for example 3000-3005:3000-3005")
+    }
+    return zip(left, right).map { (isAssigned ? "0" : String($0), String($1)) }
+  }
+
+  static func range(_ text: String) -> ClosedRange<UInt16>? {
+    let ends = text.fields(separator: "-").map { UInt16($0) }
+    guard ends.count <= 2, let first = ends.first ?? nil, let last = ends.last ?? nil, first <= last else { return nil }
+    return first...last
+  }
+
   private static func parseMapping(_ text: String) throws -> PublishedPort {
     let usage = "use [IP:]HOST:CONTAINER[/udp], for example 8080:80 or 127.0.0.1:5353:53/udp"
     let halves = text.fields(separator: "/", maxSplits: 1)

@@ -1,9 +1,9 @@
 import ClusterModel
 
 /// Parses signals such as `SIGTERM`, `term` and `15`.
-enum SignalName {
+package enum SignalName {
   /// Returns the signal as `SIGNAME`, or as its number.
-  static func parse(_ text: String) throws -> String {
+  package static func parse(_ text: String) throws -> String {
     guard LinuxNames.isSignal(text) else {
       throw ValueError("unknown signal '\(text)'; use for example SIGTERM, SIGINT or 15")
     }

@@ -14,7 +14,7 @@ enum RootSetting {
   ])
   private static let confinedDevices = [
     "/dev/dri", "/dev/snd", "/dev/video", "/dev/nvidia", "/dev/net/tun", "/dev/serial/", "/dev/ttyUSB", "/dev/ttyACM",
-    "/dev/kfd", "/dev/apex_", CDIName.gpuPrefix, "amd.com/gpu=", "intel.com/gpu=",
+    "/dev/kfd", "/dev/apex_", CDIName.gpuPrefix, CDIName.amdPrefix, "intel.com/gpu=",
   ]
   private static let systemDirectories = [
     "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/snap", "/sys", "/usr", "/var/run",

@@ -55,7 +55,7 @@ enum ServiceLimits {
     let service: [Rule] = [
       .free(\.mode), .free(\.update), .free(\.rollback), .free(\.schedule), .free(\.startsAfter),
       .free(\.startsAfterCompletion), .free(\.startsAfterStart), .free(\.usesGRPC), .free(\.imageUpdates),
-      .free(\.uncopiedTargets),
+      .free(\.uncopiedTargets), .free(\.restartsWith),
     ]
     let task: [Rule] = [
       .free(\.task.limits), .free(\.task.reservations), .free(\.task.restart), .free(\.task.pidsLimit),

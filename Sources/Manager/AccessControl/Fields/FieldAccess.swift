@@ -68,7 +68,7 @@ enum FieldAccess {
     ContainerSpec: image ~entrypoint entrypoint_set ~args =env user working_directory hostname ~labels mounts read_only
       cap_add cap_drop devices init stop_signal stop_grace ulimits allow_new_privileges secrets secret_env configs
       options
-    ControlServicesRequest: services action grace request_id
+    ControlServicesRequest: services action grace request_id signal
     ControlServicesResponse: services
     CopyDestination: task path source_name chown_to_user
     CopyFromTaskRequest: task path follow_link
@@ -86,7 +86,7 @@ enum FieldAccess {
     DeployIntent: services scope pull_missing start_exited builds files commit
     DeployProblem: name message last_lines complete
     DeployProgress: name succeeded done total verb steps setbacks
-    DeployScope: names recreated no_start keep_templates skip_dependencies extra_volumes
+    DeployScope: names recreated no_start keep_templates skip_dependencies extra_volumes renew_anonymous_volumes
     DeployWatch: rollouts jobs way_back lenient only_replicas skip_monitor
     DownService: name since virtual_ip image digest
     Drill: destination restore_time start_time
@@ -135,7 +135,7 @@ enum FieldAccess {
     HTTPSName: host port
     HealthCheck: exec http tcp grpc interval timeout retries start_period start_interval wait_for_first_success
     HealthTimings: interval timeout retries start_period start_interval
-    Image: reference digest size_bytes created_at node_id in_use recorded_at is_local
+    Image: reference digest size_bytes created_at node_id in_use recorded_at is_local defaults platform
     ImageChange: service image old_digest new_digest revision ports
     ImageCheck: service image state checked_at running_digest tag_digest new_since newer_tag newer_major_tag note
       problem tag_problem failing_since announced announced_at scheduled_at tried_digests failure tags_compared
@@ -157,7 +157,7 @@ enum FieldAccess {
     ListBackupsResponse: destinations
     ListCertificatesRequest: page
     ListCertificatesResponse: certificates next_page_token private_authority
-    ListImagesRequest: node_id
+    ListImagesRequest: node_id defaults
     ListImagesResponse: images
     ListNetworksRequest: page
     ListNetworksResponse: networks next_page_token
@@ -235,12 +235,12 @@ enum FieldAccess {
     Service: id meta spec revision deleting tally revisions rollout waits_to_start waiting_for image_digests virtual_ip
       pins awaited_jobs control applied_control pulled_digest schedule_state port_node_id image_check
     ServiceChange: spec version position relative_mounts recreate no_start from_compose states_pull_policy
-      build_repository built_image gateway_order
-    ServiceControl: stopped generation grace kill
+      build_repository built_image gateway_order any_gpu_vendor
+    ServiceControl: stopped generation grace kill signal after_updates
     ServiceLogsRequest: service task follow tail since
     ServiceRevision: number task made_at
     ServiceSpec: name ~labels replicated global task update rollback starts_after starts_after_completion
-      starts_after_start schedule https http grpc backups standbys image_updates no_copy
+      starts_after_start schedule https http grpc backups standbys image_updates no_copy restarts_with
     ServiceTally: running desired updated
     SignalTaskRequest: task signal
     SilenceAlertsRequest: target duration
@@ -269,9 +269,10 @@ enum FieldAccess {
     Task: id meta service_id service_name slot node_id revision spec desired_state status proven_at running_since
       crashes standby retired_at superseded_by image_digest rollback_image starts_after address volumes volume_note
       hostname lingers paths awaits_verification next_image control run data_findings starts_after_healthy
+      leaves_files files_of
     TaskHealth: state ready output last_lines
     TaskProcess: task_id pid parent_pid user age cpu_time resident_bytes command
-    TaskRun: job scheduled_at attached remove timeout preferred_node_id
+    TaskRun: job scheduled_at attached remove timeout preferred_node_id only_container
     TaskSpec: container limits reservations restart placement network ports pids_limit readiness liveness
       ignore_image_health networks network_aliases pin dns_round_robin network_of image_check_timings
     TaskStatus: attempt state message since container_id pid address last_exit next_attempt_at health image_check

@@ -17,21 +17,23 @@ package enum NetworkRules {
   }
 
   /// Checks the networks and ports of a service's new template.
+  /// A service that only holds a run has no claim to its ports: they are checked when the run starts.
   /// - Throws: `notFound` for a network that does not exist, `alreadyExists` for a port that is taken.
   package static func bindNetworks(
-    of template: TaskSpec, service: ServiceID, previous: TaskSpec? = nil, in transaction: inout StoreTransaction
+    of spec: ServiceSpec, service: ServiceID, previous: ServiceSpec? = nil, in transaction: inout StoreTransaction
   ) throws {
+    let template = spec.task
     if template.needsClusterNetwork { _ = try AddressRules.availableRange(in: transaction.view) }
-    for attachment in template.networks where previous?.networks.contains(attachment) != true {
+    for attachment in template.networks where previous?.task.networks.contains(attachment) != true {
       var network = try transaction.view.findNetwork(attachment.name, orID: false)
       guard network != .default else { continue }
       network.bindings += 1
       try transaction.put(network)
     }
-    let kept = Set(previous?.ports ?? [])
-    let added = template.ports.filter { !kept.contains($0) }
+    let kept = Set(previous?.claimedPorts ?? [])
+    let added = spec.claimedPorts.filter { !kept.contains($0) }
     if added.isEmpty { return }
-    let published = PortIndex(transaction.view.services.filter { $0.id != service }.flatMap(\.spec.task.ports))
+    let published = PortIndex(transaction.view.services.filter { $0.id != service }.flatMap(\.spec.claimedPorts))
     for port in added {
       guard let holder = transaction.view.holder(of: port, other: service, published: published) else { continue }
       throw WarrenError(
@@ -90,13 +92,24 @@ extension StoreView {
   /// conflicts with any other use of its number. Two non-mesh ports are no conflict here, because the scheduler keeps
   /// their tasks on different nodes.
   fileprivate func holder(of port: PublishedPort, other id: ServiceID, published: PortIndex) -> String? {
-    if let other = service(withMeshPort: port), other.id != id { return "service \(other.spec.name), on every node" }
+    if let other = service(withMeshPort: port), other.id != id { return other.asPortHolder(", on every node") }
     guard port.isMesh else { return nil }
     if let taken = published.conflict(with: port),
-      let other = services.first(where: { $0.id != id && $0.spec.task.ports.contains(taken) })
+      let other = services.first(where: { $0.id != id && $0.spec.claimedPorts.contains(taken) })
     {
-      return "service \(other.spec.name)"
+      return other.asPortHolder("")
     }
     return nodes.keeper(of: port).map { "Warren itself on node \($0.id)" }
+  }
+}
+
+extension ServiceSpec {
+  fileprivate var claimedPorts: [PublishedPort] { holdsOnlyRun ? [] : task.ports }
+}
+
+extension ClusterService {
+  fileprivate func asPortHolder(_ place: String) -> String {
+    let stopped = ", which is stopped and keeps its ports until 'warren service delete \(spec.name)'"
+    return "service \(spec.name)" + (control.isStopped ? stopped : place)
   }
 }

@@ -18,6 +18,7 @@ enum ControlOrder {
     return service.spec.startsAfter.allSatisfy { name in
       guard let other = view.service(named: name), !other.deleting, !other.control.isStopped else { return true }
       if isChanging(other, in: view) { return false }
+      if service.control.awaitsUpdates, other.rollout?.state == .running { return false }
       guard service.appliedControl.isStopped else { return true }
       if service.spec.startsAfterCompletion.contains(name) { return StartGate.hasCompleted(other, in: view) }
       return StartGate.hasStarted(other, in: view) {

@@ -13,6 +13,15 @@ package enum StartGate {
     return ordered + awaited.filter { !ordered.contains($0) }
   }
 
+  /// The names of the services that this one needs healthy, although they have no health check. Compose refuses that.
+  /// Here they count as healthy while they run, so a deploy has to see that they stay up.
+  static func uncheckedDependencies(of service: ClusterService, in view: StoreView) -> [String] {
+    guard service.spec.task.followsCompose else { return [] }
+    return service.spec.startsAfterHealthy.filter { name in
+      view.service(named: name).map(view.wantedTasks)?.contains { $0.readinessCheck == nil } == true
+    }
+  }
+
   /// Whether the deletion must wait for dependent services. In a deleted stack, applications stop before databases.
   static func hasDependantsToStop(_ service: ClusterService, in view: StoreView) -> Bool {
     let name = service.spec.name

@@ -27,6 +27,9 @@ extension Deploy {
     plan.remakesPaths = deployed == nil
     var services = services
     if let deployed { services[0].spec.standbys = deployed.spec.standbys }
+    if old == nil || old?.spec.labels[ServiceSpec.undeployedLabel] != nil {
+      services[0].spec.labels[ServiceSpec.undeployedLabel] = "true"
+    }
     var relative = RelativePaths(plan: plan)
     if !services[0].relativeMounts.isEmpty { try relative.resolve(&services, in: &transaction) }
     _ = try resources.apply(to: &transaction, context)

@@ -54,6 +54,7 @@ package struct RunStart: Sendable {
     run.isJob = stored.spec.schedule != nil && overrides.args.isEmpty && overrides.entrypoint == nil
     run.isAttached = request.attach
     run.isRemovedAfterwards = request.remove && !run.isJob
+    run.isOnlyContainer = stored.spec.holdsOnlyRun
     run.preferredNode = preferredNode(for: service, in: view)
     try Self.requireRoom(for: run, of: stored, in: view)
 
@@ -70,7 +71,7 @@ package struct RunStart: Sendable {
     let spec = ServiceSpec(name: stored.spec.name, task: task.spec)
     try spec.validate()
     try spec.refuseOwnContainerLabels(besides: service.spec.task.container.labels)
-    try Self.requireFreePorts(task.spec.ports, of: stored, in: view)
+    try PortLoans.requireAvailable(task.spec.ports, toRunOf: stored, in: view)
     try transaction.put(task)
     // Retry the transaction if the service changes meanwhile, for example if it is deleted or starts a scheduled run.
     if stored.meta.version != 0 { try transaction.check(stored) }
@@ -136,19 +137,5 @@ package struct RunStart: Sendable {
     throw WarrenError(
       .resourceExhausted,
       "nothing was run; \(service.spec.name) has \(mostRuns) runs already; end some with 'warren task stop'")
-  }
-
-  /// Rejects ports that clash with the service's own ports or with any mesh port. The scheduler checks neither.
-  private static func requireFreePorts(_ ports: [PublishedPort], of own: ClusterService, in view: StoreView) throws {
-    if ports.isEmpty { return }
-    let wanted = PortIndex(ports)
-    for service in view.services where !service.control.isStopped && service.spec.mode.replicas != 0 {
-      let held = service.spec.task.ports.filter { $0.isMesh || service.id == own.id }
-      guard let port = held.first(where: { wanted.conflict(with: $0) != nil }) else { continue }
-      throw WarrenError(
-        .alreadyExists,
-        "nothing was run; port \(port.displayText) is taken by service \(service.spec.name); "
-          + "stop that first, or publish another port")
-    }
   }
 }

@@ -8,12 +8,13 @@ import Orchestration
 package enum ControlRules {
   /// - Throws: `failedPrecondition` when a task of the service is on a worker that is too old to obey.
   package static func control(
-    _ old: ClusterService, _ action: ServiceControl.Action, grace: Duration?, now: Timestamp,
+    _ old: ClusterService, _ action: ServiceControl.Action, grace: Duration?, signal: String = "", now: Timestamp,
     in transaction: inout StoreTransaction
   ) throws {
     var service = old
     try service.requireChangeable()
-    service.request(action, grace: grace)
+    service.request(action, grace: grace, signal: signal)
+    if !service.control.isStopped { try PortLoans.requireReturned(to: service, in: transaction.view) }
     for task in transaction.view.wantedTasks(of: service) {
       let node = task.nodeID.flatMap(transaction.view.node)
       if let node, node.description.featureLevel < .commands, action != .start {
@@ -51,7 +52,31 @@ package enum ControlRules {
 
   /// Retires the task, so that its slot gets a new task. A task that has ended never runs again.
   private static func runAgain(_ ended: ClusterTask, now: Timestamp, in transaction: inout StoreTransaction) throws {
+    var ended = ended
+    ended.leavesFiles = ended.spec.followsCompose
     try VolumeRecords.stop([ended], now: now, in: &transaction)
+  }
+
+  /// Restarts those of a deploy's running services that ask for it when the deploy replaces one of their dependencies.
+  /// - Parameter before: the state before the deploy.
+  static func restartDependants(
+    among ids: [ServiceID], since before: StoreView, in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    let services = ids.compactMap(transaction.view.service)
+    let replaced = services.filter { before.service($0.id)?.revision ?? $0.revision != $0.revision }.map(\.spec.name)
+    var findings: [Finding] = []
+    for var service in services where !replaced.contains(service.spec.name) {
+      guard let cause = service.spec.restartsWith.first(where: replaced.contains),
+        before.service(service.id)?.control.isStopped == false, !service.control.isStopped,
+        transaction.view.wantedTasks(of: service).contains(where: { $0.hasRun && !$0.status.state.isTerminal })
+      else { continue }
+      service.request(.restart)
+      service.control.awaitsUpdates = true
+      try transaction.put(service)
+      let object = ObjectName(.service, service.spec.name)
+      findings.append(Finding(.updated, object, text: "\(object) is restarted, because \(cause) is replaced"))
+    }
+    return findings
   }
 
   /// Records that a loaded archive has replaced an image, so that the next deploy uses the new image, as after a pull.

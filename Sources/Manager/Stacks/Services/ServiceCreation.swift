@@ -14,10 +14,18 @@ package enum ServiceCreation {
     if let down = transaction.view.downService(spec), down.image == spec.task.container.image {
       service.imageDigests[service.revision] = down.digest
     }
-    try NetworkRules.bindNetworks(of: service.spec.task, service: id, in: &transaction)
+    try NetworkRules.bindNetworks(of: service.spec, service: id, in: &transaction)
     service.spec.task = try SecretRules.bindSecrets(of: service.spec.task, in: &transaction)
     try transaction.put(service)
     return service
+  }
+
+  /// Makes a new service's tasks wait for a start, as after `docker create`.
+  package static func withholdStart(of service: inout ClusterService, in transaction: inout StoreTransaction) throws {
+    try transaction.raiseFeatureLevel(to: .independence)
+    service.control.isStopped = true
+    service.appliedControl = service.control
+    try transaction.put(service)
   }
 }
 

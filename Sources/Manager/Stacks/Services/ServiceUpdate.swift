@@ -126,13 +126,13 @@ package struct ServiceUpdate: Sendable {
       if !isDeclared { try spec.refuseOwnContainerLabels(besides: old.spec.task.container.labels) }
       spec.name = name
       spec.task = try PortAssignment.assigningPorts(of: spec.task, previous: old.spec.task, in: transaction.view)
-      try NetworkRules.bindNetworks(of: spec.task, service: old.id, previous: old.spec.task, in: &transaction)
+      try NetworkRules.bindNetworks(of: spec, service: old.id, previous: old.spec, in: &transaction)
       var template = try SecretRules.bindSecrets(of: spec.task, previous: old.spec.task, in: &transaction)
       if isDeclared, template.means(old.spec.task) { template = old.spec.task }
       if isDeclared, restoration == nil, keepsTemplate(of: old, for: template, in: transaction.view) {
         template = old.spec.task
       }
-      for list in [\ServiceSpec.startsAfter, \.startsAfterCompletion, \.startsAfterStart]
+      for list in [\ServiceSpec.startsAfter, \.startsAfterCompletion, \.startsAfterStart, \.restartsWith]
       where isDeclared && Set(spec[keyPath: list]) == Set(old.spec[keyPath: list]) {
         spec[keyPath: list] = old.spec[keyPath: list]
       }

@@ -45,6 +45,8 @@ package struct Deploy: Sendable {
     /// The service's networks, with the preferred gateway first; empty if the client did not say.
     var gatewayOrder: [String] = []
     var recreates = false
+    /// Whether the service gets new anonymous volumes if the deploy creates or replaces it.
+    var renewsAnonymousVolumes = false
     var starts = true
     /// For a rollback: the digest that the service ran, if that is known.
     var digest: String?
@@ -150,6 +152,11 @@ package struct Deploy: Sendable {
     }
     let before = transaction.view
     outcome.services = try services.map { try apply($0, to: &transaction, now: context.now) }
+    for (declared, service) in zip(services, outcome.services.compactMap(transaction.view.service)) {
+      if !service.control.isStopped { try PortLoans.requireReturned(to: service, in: transaction.view) }
+      guard declared.renewsAnonymousVolumes, before.service(service.id)?.revision != service.revision else { continue }
+      try VolumeRecords.renewAnonymousVolumes(of: service, disposal: .trash, in: &transaction)
+    }
     for id in outcome.services where intent != nil {
       try PortNodes.assign(to: id, localNode: localNode, in: &transaction)
     }
@@ -168,6 +175,7 @@ package struct Deploy: Sendable {
     }
     outcome.findings += try IngressRules.claimHosts(of: outcome.services, in: &transaction)
     for secret in changedSecrets { outcome.findings += try Self.rollOut(secret, in: &transaction, now: context.now) }
+    outcome.findings += try ControlRules.restartDependants(among: outcome.services, since: before, in: &transaction)
     guard isStored else { return outcome }
     let pruned = pruning == .nothing ? [] : undeclared
     if let stack {

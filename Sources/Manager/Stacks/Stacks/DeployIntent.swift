@@ -22,6 +22,7 @@ struct DeployIntent: Sendable {
       service.version = old?.meta.version ?? 0
       if old == nil { try Self.requireFreeContainerName(for: service.spec, in: view) }
       if scope.recreated.contains(service.spec.name) { service.recreates = true }
+      service.renewsAnonymousVolumes = scope.renewAnonymousVolumes
       if scope.noStart { service.starts = false }
       if scope.skipDependencies, old?.waitsToStart != false {
         for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion] {
@@ -80,6 +81,7 @@ struct DeployIntent: Sendable {
       }
       if isStack, !declared.statesPullPolicy { setPullPolicy(of: &spec.task.container, replacing: old?.task.container) }
     }
+    if declared.anyGpuVendor { spec.task.container.chooseGPUVendor(among: view.nodes) }
     for (index, port) in spec.task.ports.enumerated() where isStack && port.isMesh {
       guard let node = view.nodes.keeper(of: port) else { continue }
       spec.task.ports[index].isMesh = false

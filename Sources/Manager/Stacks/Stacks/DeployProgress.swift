@@ -31,6 +31,13 @@ package struct DeployProgress {
     }
     let blockers = StartGate.blockers(of: service, in: view)
     if !blockers.isEmpty { wire.steps = ["\(name): starts after \(blockers.joined(separator: ", "))"] }
+    let unhealthy = blockers.compactMap(view.service(named:)).flatMap(view.wantedTasks).first {
+      $0.status.health?.state == .unhealthy
+    }
+    if let unhealthy {
+      let limit = "to give up earlier, as Compose does, use --wait-timeout, or --timeout with 'stack deploy'"
+      addSetback("\(name) waits until \(unhealthy.displayName) passes its check; \(limit)", of: name, [])
+    }
     if outcome?.isUndone == true, let rollout = service.rollout {
       addSetback("\(name): \(rollout.message); rolling back", of: rollout.failedTaskName, rollout.lastLines)
     }

@@ -69,7 +69,9 @@ package struct DeployVerdict {
     self.now = now
     self.waitsForNodes = waitsForNodes || isLenient
     if untilStarted {
-      let awaited = services.flatMap { StartGate.blockers(of: $0, in: view) }
+      let awaited = services.flatMap {
+        StartGate.blockers(of: $0, in: view) + StartGate.uncheckedDependencies(of: $0, in: view)
+      }
       onlyStarting = Set(services.map(\.spec.name)).subtracting(awaited)
     }
     let others = (watch?.rollouts ?? [:]).keys.filter { !ids.contains($0) }.sorted().compactMap(view.service)
@@ -86,7 +88,7 @@ package struct DeployVerdict {
       if failures.count > before.failures { failed.insert(service.spec.name) }
       // With `untilStarted`, show progress only for slow waits: a rollout, or a dependency's health or completion.
       let mayWaitLong = !Set(service.spec.startsAfter).isSubset(of: service.spec.startsAfterStart)
-      let showsProgress = !untilStarted || outcome != nil || mayWaitLong
+      let showsProgress = !untilStarted || outcome != nil || mayWaitLong || !onlyStarting.contains(service.spec.name)
       guard watch != nil, showsProgress else { continue }
       let tasks = awaitsOnlyReplicas ? replicaTasks(of: service) : currentTasks(of: service)
       let settled = tasks.filter { settledAt($0, of: service) != nil }
@@ -178,10 +180,11 @@ package struct DeployVerdict {
     let name = service.spec.name
     let tasks = currentTasks(of: service)
     let unsettled = tasks.filter { settledAt($0, of: service) == nil }
+    notes += tasks.compactMap(\.rerunNote).prefix(1)
     let awaitsRollout = service.rollout?.state == .running && !(skipsMonitor && service.isOnlyMonitored(in: view))
     if service.deleting {
       failures.append(Problem(name: name, message: Self.deleted))
-    } else if service.control.isStopped {
+    } else if service.control.isStopped, !service.control.isOnlyCreated || tasks.contains(where: \.isPlaced) {
       judgeControl(of: service)
     } else if let problem = unsettled.compactMap({ failure(of: $0, of: service) }).first {
       failures.append(problem)
@@ -323,7 +326,7 @@ package struct DeployVerdict {
     guard !isLenient, task.keepsFailing, task.meta.updatedAt > since else { return nil }
     if task.couldNotStart { return "cannot start; \(status.message.withoutFullStop); correct that and deploy again" }
     if mayHaveLackedAnother(task, of: service) { return nil }
-    return "keeps exiting; \(status.message), after \(status.attempt) attempts; \(task.logsHint)"
+    return "keeps exiting; \(status.message), after \(status.attempt) attempts; \(task.rerunNote ?? task.logsHint)"
   }
 
   /// Whether the task may have failed only because another service was not up yet. That service is either a declared

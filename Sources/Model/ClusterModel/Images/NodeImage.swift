@@ -4,6 +4,10 @@ package struct NodeImage: Sendable, Equatable {
   package var sizeBytes: Int64
   package var createdAt: Timestamp
   package var inUse: Bool
+  /// What the image sets for its containers. Nil if that is unknown.
+  package var defaults: ContainerSpec?
+  /// The image's platform, such as `linux/amd64`. Empty if `defaults` is nil.
+  package var platform = ""
 
   package init(reference: String, digest: String, sizeBytes: Int64, createdAt: Timestamp, inUse: Bool = false) {
     self.reference = reference

@@ -97,11 +97,12 @@ package struct TaskEndpoint: Hashable, Sendable, Identifiable {
     isRunning = isInStack && task.status.state == .running
     isStandby = isInStack && task.isStandby
     fixedAddress = task.spec.fixedAddresses.first
-    guard task.run != nil else { return }
+    if task.isBehindService { return }
     // A one-off or job task must get no traffic through its service's DNS name or virtual IP. A service id of its own
     // ensures this, even on older nodes that do not know such tasks.
     service = ServiceID(task.id.rawValue)
     if !task.spec.container.hostname.isEmpty { hostname = task.id.rawValue }
+    hostname = task.spec.container.labels[ServiceSpec.containerNameLabel] ?? hostname
   }
 
   /// Whether the task uses host networking, in which case it has its node's address.

@@ -10,17 +10,27 @@ package struct ServiceControl: Hashable, Sendable {
   package var grace: Duration?
   /// Whether the latest stop uses SIGKILL.
   package var kills = false
+  /// The signal of the latest stop or restart. If empty, the container's own stop signal applies.
+  package var signal = ""
+  /// Whether the latest restart waits until the service's dependencies are updated.
+  package var awaitsUpdates = false
 
   package init() {}
+
+  /// Whether the service was created without being started, as by `docker create`. Unlike a service that was stopped,
+  /// it gets its tasks, so that files can be copied from and to their containers.
+  package var isOnlyCreated: Bool { isStopped && generation == 0 }
 }
 
 extension ClusterService {
-  package mutating func request(_ action: ServiceControl.Action, grace: Duration? = nil) {
+  package mutating func request(_ action: ServiceControl.Action, grace: Duration? = nil, signal: String = "") {
     control.isStopped = action == .stop || action == .kill
     control.kills = action == .kill
     if action != .start {
       control.generation += 1
       control.grace = grace
+      control.signal = signal
+      control.awaitsUpdates = false
     }
     // Other requests wait for their turn in dependency order. A kill does not, nor does a service that never started.
     if waitsToStart || action == .kill { appliedControl = control }

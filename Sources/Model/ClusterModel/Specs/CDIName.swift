@@ -18,7 +18,7 @@ package enum CDIName {
   ///   - driver: Docker's name of the device driver.
   package static func gpus(ids: [String], count: Int?, driver: String = "") -> [String] {
     let names = ids.isEmpty ? count.map { (0..<min($0, mostGPUs)).map(String.init) } ?? ["all"] : ids
-    let prefix = driver == "amd" ? "amd.com/gpu=" : gpuPrefix
+    let prefix = driver == "amd" ? amdPrefix : gpuPrefix
     return names.map { $0.contains("=") ? $0 : prefix + $0 }
   }
 
@@ -32,4 +32,16 @@ package enum CDIName {
   }
 
   package static let gpuPrefix = "nvidia.com/gpu="
+  package static let amdPrefix = "amd.com/gpu="
+}
+
+extension ContainerSpec {
+  /// For a request for GPUs that names no driver: takes AMD's GPUs if the cluster has those and none of NVIDIA's.
+  /// Docker does so since 29.3.
+  package mutating func chooseGPUVendor(among nodes: some Sequence<ClusterNode>) {
+    let present = nodes.flatMap { $0.description.devices?.cdiNames ?? [] }
+    let has = { (prefix: String) in present.contains { $0.hasPrefix(prefix) } }
+    guard has(CDIName.amdPrefix), !has(CDIName.gpuPrefix) else { return }
+    devices = devices.map { $0.replacing(CDIName.gpuPrefix, with: CDIName.amdPrefix) }
+  }
 }

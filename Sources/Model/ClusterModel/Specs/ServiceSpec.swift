@@ -24,6 +24,8 @@ package struct ServiceSpec: Hashable, Sendable {
   package var startsAfterCompletion: [String] = []
   /// The services in `startsAfter` that only have to be running, whether or not they are healthy.
   package var startsAfterStart: [String] = []
+  /// Those of `startsAfter` whose replacement by a deploy restarts this service's containers.
+  package var restartsWith: [String] = []
   /// Those of `startsAfter` that have to be healthy.
   package var startsAfterHealthy: [String] {
     startsAfter.filter { !startsAfterStart.contains($0) && !startsAfterCompletion.contains($0) }

@@ -65,6 +65,10 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   /// The image for the task's replacement. A rollout keeps this task running until its node has pulled that image.
   package var nextImage: ImageRequest?
   package var control = ServiceControl()
+  /// Whether the task had ended and was retired to run again. Its node then keeps its files for its replacement.
+  package var leavesFiles = false
+  /// The earlier task that first wrote this task's files. The scheduler sets it when it places the task.
+  package var inheritsFilesOf: TaskID?
   package var run: TaskRun?
   package var unknown = UnknownFields()
 
@@ -81,6 +85,18 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var readinessCheck: HealthCheck? { spec.readiness ?? imageCheck }
 
   package var isMeantToRun: Bool { desiredState == .running }
+
+  /// Identifies the files that the task's containers write outside their volumes.
+  package var filesID: TaskID { inheritsFilesOf ?? id }
+
+  /// Says why a stack's task runs again although it has exited with 0. Compose would have run it once.
+  package var rerunNote: String? {
+    guard let exit = status.lastExit, exit.cause == .exited, exit.code == 0, spec.restart.condition == .any,
+      !spec.followsCompose, spec.container.labels[ServiceSpec.stackLabel] != nil, run == nil
+    else { return nil }
+    return "\(serviceName) is restarted after status 0, because 'deploy' gives it Swarm's life cycle; "
+      + "to run it once, add 'restart: on-failure'"
+  }
 
   /// The image's own health check, if it applies. It serves as readiness and liveness check when the spec has neither.
   package var imageCheck: HealthCheck? {

@@ -8,6 +8,9 @@ package struct TaskRun: Hashable, Sendable {
   /// Whether the process starts only once a client has attached, and is stopped when that client disconnects.
   package var isAttached = false
   package var isRemovedAfterwards = false
+  /// Whether the run's service exists only for it (`ServiceSpec.holdsOnlyRun`). The run then answers to the service's
+  /// names and addresses.
+  package var isOnlyContainer = false
   /// The run's time limit. Zero means no limit.
   package var timeout = Duration.zero
   /// The node on which the run is placed, unless its data is elsewhere.
@@ -18,6 +21,10 @@ package struct TaskRun: Hashable, Sendable {
 
 extension ClusterTask {
   package var isOneOff: Bool { run?.isJob == false }
+  /// Whether the task is a run with `--rm` that has ended. It is kept only so that its client can read the result.
+  package var awaitsRemoval: Bool { run?.isRemovedAfterwards == true && status.state.isTerminal }
+  /// Whether the task gets the traffic of its service's names and virtual IP.
+  package var isBehindService: Bool { run?.isOnlyContainer ?? true }
 
   /// The minimum feature level that a node must support to store or run this task.
   @HighestLevel package var requiredFeatureLevel: FeatureLevel {
@@ -45,7 +52,7 @@ extension ClusterTask {
     spec.ignoresImageHealth = true
     spec.placement.maxPerNode = 0
     spec.container.options.keepsFiles = false
-    for index in spec.networks.indices { spec.networks[index].address = nil }
+    for index in spec.networks.indices where !run.isOnlyContainer { spec.networks[index].address = nil }
     if run.isJob {
       self.run?.timeout = service.spec.schedule?.timeout ?? .zero
     } else {

@@ -77,7 +77,8 @@ extension ServiceSpec {
   }
 
   private func validateSize() throws(WarrenError) {
-    let names = (startsAfter + startsAfterStart + uncopiedTargets).reduce(name.utf8.count) { $0 + $1.utf8.count }
+    let names = (startsAfter + startsAfterStart + restartsWith + uncopiedTargets)
+      .reduce(name.utf8.count) { $0 + $1.utf8.count }
     let size = labels.reduce(names + unknown.bytes.count + task.approximateBytes) {
       $0 + $1.key.utf8.count + $1.value.utf8.count
     }

@@ -101,7 +101,3 @@ struct RunPlanner {
 
   private mutating func wake(at time: Timestamp) { planner.wakeAt = min(planner.wakeAt ?? time, time) }
 }
-
-extension ClusterTask {
-  fileprivate var awaitsRemoval: Bool { run?.isRemovedAfterwards == true && status.state.isTerminal }
-}

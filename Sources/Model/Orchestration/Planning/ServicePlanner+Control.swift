@@ -7,7 +7,8 @@ extension ServicePlanner {
     for (id, task) in tasks where task.isMeantToRun && task.control != control {
       // Do not start a stopped task that the rollout is about to replace, or the old version would briefly run again.
       if task.control.isStopped, task.revision != service.revision, service.rollout?.state == .running { continue }
-      if control.isStopped, !task.isPlaced { retire(task, as: .remove) } else { tasks[id]?.control = control }
+      let isUnneeded = control.isStopped && !control.isOnlyCreated && !task.isPlaced
+      if isUnneeded { retire(task, as: .remove) } else { tasks[id]?.control = control }
     }
   }
 }

@@ -22,8 +22,10 @@ extension ServicePlanner {
       // Among equally healthy slots, the one that has restarted most often is removed first.
       let order = owned.map { slot, members in (fitness: fitness(members), restarts: restarts(members), slot: slot) }
         .sorted { ($0.fitness, -$0.restarts, -$0.slot) < ($1.fitness, -$1.restarts, -$1.slot) }
-      // Each slot number has its own data, so a service with data always drops its highest-numbered slots.
-      for slot in (mayHaveData ? kept.sorted(by: >) : order.map(\.slot)).prefix(kept.count - replicas) {
+      // Each slot number has its own data, so a service with data always drops its highest-numbered slots. So does
+      // Compose, whose users address a container by its number.
+      let keepsLowest = mayHaveData || service.spec.task.followsCompose
+      for slot in (keepsLowest ? kept.sorted(by: >) : order.map(\.slot)).prefix(kept.count - replicas) {
         kept.remove(slot)
         for task in bySlot[slot] ?? [] { retire(task, as: .remove) }
       }

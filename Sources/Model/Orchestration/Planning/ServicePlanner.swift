@@ -186,7 +186,7 @@ package struct ServicePlanner {
   }
 
   private mutating func create(_ slot: Slot, _ template: Template) {
-    if service.appliedControl.isStopped { return }
+    if service.appliedControl.isStopped, !service.appliedControl.isOnlyCreated { return }
     var task = ClusterTask(
       id: newID(), serviceID: service.id, serviceName: service.spec.name, slot: slot.key.number,
       revision: template.number, spec: template.spec)

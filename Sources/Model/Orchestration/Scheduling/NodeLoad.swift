@@ -9,6 +9,8 @@ struct NodeLoad {
     /// The service whose tasks may all publish this port, since the node balances connections among them. Nil with host
     /// networking, where the container itself binds the port.
     var sharedBy: ServiceID?
+    /// Whether the holder is stopped. It keeps the port against other services, but a one-off command may borrow it.
+    var isIdle = false
   }
 
   let node: ClusterNode
@@ -57,7 +59,9 @@ struct NodeLoad {
   mutating func add(_ task: ClusterTask) {
     reserved = reserved + task.spec.reservations
     let sharedBy = task.spec.network == .bridge && task.run == nil ? task.serviceID : nil
-    ports += task.spec.ports.map { HeldPort(port: $0, holder: task.displayName, sharedBy: sharedBy) }
+    let isIdle = task.control.isStopped && task.status.isStopped
+    let holder = task.displayName + (isIdle ? ", which is stopped and keeps its ports until it is deleted" : "")
+    ports += task.spec.ports.map { HeldPort(port: $0, holder: holder, sharedBy: sharedBy, isIdle: isIdle) }
     taskCount += 1
     if task.run != nil { return }
     if task.isMeantToRun {

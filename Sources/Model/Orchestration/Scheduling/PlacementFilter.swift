@@ -64,14 +64,16 @@ struct HostPortFilter: PlacementFilter {
   let ports: PortIndex
   /// Nil if the task cannot share its ports, as with host networking.
   let sharedBy: ServiceID?
+  let mayBorrow: Bool
 
   init(_ task: ClusterTask) {
     ports = PortIndex(task.spec.ports)
     sharedBy = task.spec.network == .bridge ? task.serviceID : nil
+    mayBorrow = task.isOneOff
   }
 
   func check(_ load: NodeLoad) -> Unfit? {
-    for held in load.ports where !isShared(held) {
+    for held in load.ports where !isShared(held) && !(mayBorrow && held.isIdle) {
       if let port = ports.conflict(with: held.port) { return .port(port, holder: held.holder) }
     }
     return nil

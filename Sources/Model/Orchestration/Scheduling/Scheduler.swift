@@ -60,8 +60,11 @@ package enum Scheduler {
       return isEarlier(left, right)
     }
     for task in order {
-      let preferred = nodeWithImage(of: task, after: retired[task.serviceID]?[task.slot] ?? [])
-      let next = place(task, preferring: task.run?.preferredNode ?? preferred, on: &load, &binder, now: now)
+      let earlier = retired[task.serviceID]?[task.slot] ?? []
+      let ended = predecessorWithFiles(of: task, among: earlier)
+      let preferred = ended?.nodeID ?? nodeWithImage(of: task, after: earlier)
+      var next = place(task, preferring: task.run?.preferredNode ?? preferred, on: &load, &binder, now: now)
+      if let ended, next.isPlaced, next.nodeID == ended.nodeID { next.inheritsFilesOf = ended.filesID }
       if next != task { changed.append(next) }
       if next.status.state == .pending, let since = load.mismatches(of: task).values.min() {
         let due = since + ClusterLoad.failureMemory
@@ -83,6 +86,13 @@ package enum Scheduler {
       id: "", serviceID: service.id, serviceName: service.spec.name, slot: 1, revision: service.revision,
       spec: service.spec.task)
     return load.candidates(for: task).sorted { $0.1 < $1.1 }.map { load.nodes[$0.0].node.id }
+  }
+
+  /// The ended task that this task runs again, if it has left its files for that.
+  private static func predecessorWithFiles(of task: ClusterTask, among retired: [ClusterTask]) -> ClusterTask? {
+    let replicas = retired.filter { $0.run == nil && (task.slot > 0 || $0.nodeID == task.nodeID) }
+    guard task.run == nil, let last = replicas.min(by: ServicePlanner.isRetiredLater) else { return nil }
+    return last.leavesFiles && last.revision == task.revision ? last : nil
   }
 
   /// The node that pulled the task's image in advance, while it was still running the slot's previous task.

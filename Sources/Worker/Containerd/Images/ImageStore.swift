@@ -17,6 +17,8 @@ package actor ImageStore {
   /// Prepared images by name. An entry saves rereading the manifest and configuration while the digest is unchanged.
   private var known: [String: PreparedImage] = [:]
   private static let mostKnown = 256
+  /// Keeps a list of images within the size limit of a message, whatever an image's configuration holds.
+  private static let largestListedConfig: Int64 = 256 << 10
   /// The names that were in use at the last `noteUse`, or have been requested since.
   var used: Set<String> = []
   var containerdRoot: String?
@@ -231,11 +233,15 @@ package actor ImageStore {
     var images: [NodeImage] = []
     for entry in try await names.all() {
       // List an image even if it is incomplete or for another platform, so that the user can remove it.
-      let size = (try? await installer.parts(of: entry.target, name: entry.name).size) ?? entry.target.size
-      images.append(
-        NodeImage(
-          reference: entry.name, digest: "\(entry.target.digest)", sizeBytes: size, createdAt: entry.createdAt,
-          inUse: used.contains(entry.name)))
+      let parts = try? await installer.parts(of: entry.target, name: entry.name)
+      var image = NodeImage(
+        reference: entry.name, digest: "\(entry.target.digest)", sizeBytes: parts?.size ?? entry.target.size,
+        createdAt: entry.createdAt, inUse: used.contains(entry.name))
+      if let parts, parts.manifest.config.size <= Self.largestListedConfig {
+        image.defaults = ContainerSpec(defaultsOf: parts.config)
+        image.platform = "\(parts.config.platform)"
+      }
+      images.append(image)
     }
     return images
   }

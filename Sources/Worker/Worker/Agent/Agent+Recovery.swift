@@ -24,7 +24,9 @@ extension Agent {
       return AdoptedContainer(container: container, isServing: Self.isServing(record))
     }
     try await patiently { try await self.lifecycle.restore(running) }
-    let wanted = WantedContainers(containers: Set(alive.map(\.containerID)), tasks: Set(records.map(\.task.id)))
+    let wanted = WantedContainers(
+      containers: Set(alive.map(\.containerID)), tasks: Set(records.map(\.task.id)),
+      inherited: Set(records.compactMap(\.task.inheritsFilesOf)))
     try await patiently { try await self.lifecycle.sweep { wanted } }
     if running.isEmpty { booting = Set(records.map(\.task.id)) }
     for record in records {
@@ -110,6 +112,8 @@ extension Agent {
   }
 
   private var wanted: WantedContainers {
-    WantedContainers(containers: Set(supervisors.values.compactMap(\.container)), tasks: Set(supervisors.keys))
+    WantedContainers(
+      containers: Set(supervisors.values.compactMap(\.container)), tasks: Set(supervisors.keys),
+      inherited: Set(tasks.compactMap(\.inheritsFilesOf)))
   }
 }

@@ -146,7 +146,7 @@ package struct NetworkReconciler: NodeReconciler {
     case .serving:
       if !wasPublishedEarly { try await network.firewall.publish(container.id, address: address, ports: ports) }
       // One-off commands, jobs, and containers outside the cluster network are never behind a virtual IP.
-      if container.task.run != nil { return }
+      guard container.task.isBehindService else { return }
       guard let routed = IPv4Address(address), routed == container.task.address else { return }
       try await cluster?.serve(container.id, at: routed)
     case .notServing:

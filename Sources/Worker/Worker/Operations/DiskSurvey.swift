@@ -60,8 +60,10 @@ struct DiskSurvey {
   private func askContainerd(_ query: DiskQuery) async throws -> (trees: [TreeSizes.Tree], images: [DiskItem]) {
     let kept = try await runtime.containerStore.keptFiles()
     var trees: [TreeSizes.Tree] = []
-    for task in tasks where kept[ContainerdRuntime.keptFiles(of: task.id)] != nil {
-      let directory = try await runtime.containerStore.keptFilesDirectory(ContainerdRuntime.keptFiles(of: task.id))
+    // Tasks that have inherited their files share them with their predecessors. Count them for the newest task.
+    for task in tasks.sorted(on: \.meta.createdAt).reversed().distinct(by: \.filesID) {
+      let name = ContainerdRuntime.keptFiles(of: task.filesID)
+      let directory = kept[name] == nil ? nil : try await runtime.containerStore.keptFilesDirectory(name)
       let item = DiskItem(.container, name: task.displayName, id: task.id.rawValue)
       if let directory { trees.append(TreeSizes.Tree(item, at: directory)) }
     }

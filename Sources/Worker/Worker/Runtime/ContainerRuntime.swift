@@ -40,6 +40,7 @@ package protocol ContainerRuntime: Sendable {
   /// Removes the container and its snapshot. Succeeds if either is already gone.
   func remove(_ containerID: String) async throws
   /// Removes the files that the containers of a task have written.
+  /// - Parameter task: the task's `filesID`.
   func removeFiles(of task: TaskID) async throws
   /// Removes the task's logs, which are kept across its attempts.
   func forget(_ task: TaskID) async throws
@@ -113,6 +114,8 @@ package struct WantedContainers: Sendable, Hashable {
   package var containers: Set<String>
   /// The tasks whose logs and files are kept.
   package var tasks: Set<TaskID>
+  /// The earlier tasks whose files those tasks have inherited.
+  package var inherited: Set<TaskID> = []
 }
 
 /// A container as the engine knows it.

@@ -83,8 +83,9 @@ extension ContainerdRuntime {
     where containerStore.removeEmptyCgroups(id) {
       logger.info("container.removed-cgroup", metadata: ["container": "\(id)"])
     }
-    for (name, labels) in keptFiles {
-      guard let task = labels[Label.task], !kept.tasks.contains(TaskID(task)) else { continue }
+    let wantedFiles = Set(kept.tasks.union(kept.inherited).map(Self.keptFiles))
+    for (name, labels) in keptFiles where !wantedFiles.contains(name) {
+      guard let task = labels[Label.task] else { continue }
       // After a failure the next sweep tries again.
       if isOurs(labels: labels) || logged.contains(task) { try? await containerStore.deleteKeptFiles(name) }
     }

@@ -96,7 +96,9 @@ package struct ContainerdRuntime: ContainerRuntime {
   }
 
   package func stop(_ container: TaskContainer) async throws -> ExitStatus? {
-    let signal: Signal? = container.task.control.kills ? .kill : nil
+    let control = container.task.control
+    let isRequested = control.generation != container.task.status.controlGeneration
+    let signal: Signal? = control.kills ? .kill : isRequested ? try? Signal(control.signal) : nil
     return try await containerStore.stop(container.id, signal: signal, grace: container.task.spec.container.stopGrace)
   }
 
@@ -133,7 +135,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     recipe.spec.env += inputs.env
     recipe.filesOfUser = inputs.filesOfUser
     recipe.journalFields = journalFields(of: task)
-    recipe.keptFiles = Self.keptFiles(of: task.id)
+    recipe.keptFiles = Self.keptFiles(of: task.filesID)
     recipe.limits = task.spec.limits
     recipe.reservations = task.spec.reservations
     recipe.pidsLimit = task.spec.pidsLimit

@@ -260,7 +260,7 @@ struct OperationServer: Sendable {
   private func started(_ writer: Writer) async throws { try await writer.write(.with { $0.started = true }) }
 
   private func write(_ images: [NodeImage], _ writer: Writer) async throws {
-    for image in images { try await writer.write(.with { $0.image = image.wire(on: node) }) }
+    for image in images { try await writer.write(.with { $0.image = image.wire(on: node, withDefaults: true) }) }
   }
 
   private func write(_ data: NodeData, _ writer: Writer) async throws {

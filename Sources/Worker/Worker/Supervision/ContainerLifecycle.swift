@@ -78,7 +78,7 @@ struct ContainerLifecycle: Sendable {
   func remove(_ container: TaskContainer) async throws {
     try await reconcilers.transition(container, to: .removing)
     try await runtime.remove(container.id)
-    if !container.task.retainsFiles { try await runtime.removeFiles(of: container.task.id) }
+    if !container.task.retainsFiles { try await runtime.removeFiles(of: container.task.filesID) }
     try await reconcilers.release(container.id)
   }
 

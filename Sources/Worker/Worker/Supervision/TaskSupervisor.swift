@@ -108,7 +108,8 @@ package final class TaskSupervisor: Sendable {
               !actions.contains(where: \.runsSomething) || actions.contains(.stop) || actions.contains(.remove)
             if await !save(record, tries: canWait ? 1 : .max) { jobs.backlog = Task { await self.save(record) } }
           case .removeFiles:
-            await persistently("task.remove-files-failed") { try await self.around.runtime.removeFiles(of: self.id) }
+            let files = record.task.filesID
+            await persistently("task.remove-files-failed") { try await self.around.runtime.removeFiles(of: files) }
           case .forget:
             await end(jobs.backlog)
             await forget()

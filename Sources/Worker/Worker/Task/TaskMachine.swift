@@ -115,7 +115,8 @@ package struct TaskMachine: Sendable {
     return TaskContainer(task: task, attempt: record.attempt)
   }
   var isWanted: Bool { record.task.isMeantToRun && !isForgotten }
-  private var filesRemoval: [Action] { container.task.retainsFiles ? [.removeFiles] : [] }
+  /// Files that were left for a replacement are removed by that task, or else by the sweep for leftovers.
+  private var filesRemoval: [Action] { container.task.retainsFiles && !record.task.leavesFiles ? [.removeFiles] : [] }
 
   package mutating func handle(_ event: Event, now: Timestamp) -> [Action] {
     switch (event, phase) {
@@ -132,6 +133,7 @@ package struct TaskMachine: Sendable {
       let escalates = phase == .stopping && task.control.kills && !record.task.control.kills
       record.task.control = task.control
       record.task.paths = paths
+      record.task.leavesFiles = task.leavesFiles
       record.task.startsAfterHealthy = task.startsAfterHealthy
       (record.task.startsAfter, record.task.address, record.task.lingers) = (
         task.startsAfter, task.address, task.lingers

@@ -34,7 +34,7 @@ import WarrenProto
     options.unset_env placement.max_per_node placement.spread replicated rollback schedule starts_after
     starts_after_completion starts_after_start task.dns_round_robin task.ignore_image_health task.image_check_timings
     task.limits task.liveness task.pids_limit task.pin task.readiness task.reservations task.restart update
-    options.log_driver image_updates no_copy
+    options.log_driver image_updates no_copy restarts_with
     """
 
   private func paths(in message: String, _ schema: ProtoSchema) -> [[String]] {

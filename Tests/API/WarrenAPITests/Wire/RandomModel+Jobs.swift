@@ -23,6 +23,7 @@ extension RandomModel {
     value.isJob = bool()
     value.scheduledAt = optional { $0.time() }
     value.isAttached = bool()
+    value.isOnlyContainer = bool()
     value.isRemovedAfterwards = bool()
     value.timeout = duration()
     value.preferredNode = optional { NodeID("n" + $0.text()) }

@@ -5,6 +5,8 @@ extension RandomModel {
     var value = ServiceControl()
     value.isStopped = bool()
     value.generation = uint64()
+    value.signal = text()
+    value.awaitsUpdates = bool()
     value.grace = optional { $0.duration() }
     value.kills = bool()
     return value

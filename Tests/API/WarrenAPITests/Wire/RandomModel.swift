@@ -242,6 +242,7 @@ extension RandomModel {
     spec.rollback = updatePolicy()
     spec.startsAfter = texts()
     spec.uncopiedTargets = texts()
+    spec.restartsWith = texts()
     spec.startsAfterCompletion = texts()
     spec.startsAfterStart = texts()
     spec.schedule = optional { $0.schedule() }
@@ -376,6 +377,8 @@ extension RandomModel {
     value.run = optional { $0.run() }
     value.control = control()
     value.nextImage = optional { $0.imageRequest() }
+    value.leavesFiles = bool()
+    value.inheritsFilesOf = optional { _ in TaskID("t1") }
     value.unknown = unknown()
     return value
   }

@@ -58,7 +58,7 @@ struct WireRoundTripTests {
     "Volume.last_backup_at", "Service.image_check", "Volume.standby_status",
     "Operation.progress", "Operation.done_bytes", "Operation.total_bytes", "StackDeploy.failed",
     "StackDeploy.changed_keys",
-    "Volume.deleted_at", "Volume.empty",
+    "Volume.deleted_at", "Volume.empty", "Image.defaults", "Image.platform",
     // These fields hold only what a node keeps of a volume. The round trip still compares that part.
     "DataLocation.trashed", "Undelete.trashed", "Volume.notes",
     // These fields name the task or the node that a value is for.

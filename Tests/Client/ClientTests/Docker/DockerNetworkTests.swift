@@ -23,8 +23,8 @@ struct DockerNetworkTests {
     network.id = "k3x9abcdef"
     network.name = "private"
     network.labels = try DockerNetworkCreate.parse(["--opt=\(binding)=127.0.0.1", "private"]).request().request.labels
-    var task = try DockerRun.parse(["--network=k3x9", "--publish=8080:80", "box"]).spec().task
-    DockerRun.resolveNetworks(of: &task, among: [network])
+    var task = try DockerRun.parse(["--network=k3x9", "--publish=8080:80", "box"]).flags.spec().task
+    ContainerCreation.resolveNetworks(of: &task, among: [network])
     #expect(task.networks.map(\.name) == ["private"])
     #expect(task.ports.map(\.hostIP) == ["127.0.0.1"])
   }
@@ -47,7 +47,8 @@ struct DockerNetworkTests {
   }
 
   @Test func dockerPortListsAllPortsOrOnlyTheRequestedPort() throws {
-    let ports = try DockerRun.parse(["--publish=127.0.0.1:8080:80", "--publish=53:53/udp", "box"]).spec().task.ports
+    let ports = try DockerRun.parse(["--publish=127.0.0.1:8080:80", "--publish=53:53/udp", "box"]).flags.spec().task
+      .ports
     let all = try DockerPort.parse(["web"]).lines(for: ports)
     #expect(all == ["53/udp -> 0.0.0.0:53", "80/tcp -> 127.0.0.1:8080"])
     #expect(try DockerPort.parse(["web", "80"]).lines(for: ports) == ["127.0.0.1:8080"])

@@ -12,7 +12,8 @@ struct DockerPruneTests {
   private func prunes(
     filter: [String] = [], _ change: (inout ClusterService, inout ClusterTask) -> Void = { _, _ in }
   ) throws -> Bool {
-    var service = ClusterService(id: "s1", spec: try DockerRun.parse(["-d", "--name=web", "-l", "a=b", "box"]).spec())
+    var service = ClusterService(
+      id: "s1", spec: try DockerRun.parse(["-d", "--name=web", "-l", "a=b", "box"]).flags.spec())
     var task = ClusterTask(id: "t1", serviceID: "s1", serviceName: "web", slot: 1, revision: 1, spec: service.spec.task)
     task.status = TaskStatus(state: .complete)
     change(&service, &task)

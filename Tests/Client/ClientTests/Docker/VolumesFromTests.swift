@@ -58,7 +58,7 @@ struct VolumesFromTests {
 
   /// A running container on n2, with a named volume, a path, and an anonymous volume that its image asks for.
   private func source() throws -> ClusterTask {
-    let spec = try DockerRun.parse(["-d", "-v", "data:/d", "-v", "/srv:/s:ro", "box"]).spec().task
+    let spec = try DockerRun.parse(["-d", "-v", "data:/d", "-v", "/srv:/s:ro", "box"]).flags.spec().task
     var task = ClusterTask(id: "t1", serviceID: "s1", serviceName: "db", slot: 1, revision: 1, spec: spec)
     task.nodeID = "n2"
     task.volumes = [VolumeBinding(ClusterVolume(id: "v1", name: "data"), at: "/d", pins: true)]
@@ -68,7 +68,7 @@ struct VolumesFromTests {
   }
 
   private func run(_ words: [String], from task: ClusterTask, as text: String = "db") throws -> TaskSpec {
-    var spec = try DockerRun.parse(words + ["box"]).spec().task
+    var spec = try DockerRun.parse(words + ["box"]).flags.spec().task
     let container = ProjectContainer(task, in: Project(name: "", outline: nil, options: ClientSettings()))
     try VolumeSharing.share(from: container, as: try VolumesFrom(text), with: &spec)
     return spec

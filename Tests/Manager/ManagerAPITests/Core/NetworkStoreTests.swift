@@ -37,7 +37,7 @@ import Testing
     var spec = APIFixture.spec(name, replicas: replicas)
     change(&spec.task)
     let service = try NetworkRules.newService(id: ServiceID(name), spec: spec, in: transaction.view)
-    try NetworkRules.bindNetworks(of: spec.task, service: service.id, in: &transaction)
+    try NetworkRules.bindNetworks(of: spec, service: service.id, in: &transaction)
     try transaction.put(service)
     transaction = StoreTransaction(base: view)
     _ = try Reconciler(now: .epoch, newID: { .random() }, budget: TransactionBudget()).run(
@@ -160,7 +160,7 @@ import Testing
     task.ports = [PublishedPort(hostPort: 15000, containerPort: 1, transport: .udp)]
     task.ports[0].isMesh = true
     let error = #expect(throws: WarrenError.self) {
-      try NetworkRules.bindNetworks(of: task, service: "other", in: &transaction)
+      try NetworkRules.bindNetworks(of: ServiceSpec(name: "other", task: task), service: "other", in: &transaction)
     }
     #expect(error?.message.contains("taken by service media") == true)
   }

@@ -20,7 +20,7 @@ import Testing
     }
     try fixture.cluster.update { _ = try ServiceCreation.createService(id: "s1", spec: spec, in: &$0) }
     try fixture.settle()
-    try fixture.cluster.update { try AutoRemoval.removeIfExited("s1", in: &$0) }
+    try fixture.cluster.update { try AutoRemoval.removeIfExited("s1", now: .epoch, in: &$0) }
     try fixture.settle()
     #expect((fixture.view.service("s1") == nil) == isDeleted)
     #expect(fixture.view.volumes.map(\.disposal) == [isDeleted ? .trash : nil])

@@ -33,7 +33,7 @@ struct ComposeCommandLineTests {
   }
 
   @Test(arguments: [
-    ("compose up -dV", "does not support the flag -V"), ("compose up --watch=1", "the flag --watch;"),
+    ("compose up -dw", "does not support the flag -w"), ("compose up --watch=1", "the flag --watch;"),
     ("compose --dry-run down", "the flag --dry-run"), ("compose --parallel 1 up", "the flag --parallel"),
     ("compose -f", "-f needs a value"), ("compose down -v=no", "true or false"), ("compose pause", "compose stop"),
     ("compose -f a.yaml dwon", "mean 'warren compose down'?"), ("stack depoly", "mean 'warren stack deploy'?"),

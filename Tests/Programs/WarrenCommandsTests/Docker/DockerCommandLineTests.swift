@@ -20,17 +20,16 @@ struct DockerCommandLineTests {
 
   @Test func `The options of docker run become a service spec`() async throws {
     let line = "docker run -d --name web -p80:80 -v data:/data --restart on-failure:3 --add-host a:1.2.3.4 nginx -g x"
-    let spec = try #require(await parse(line) as? DockerRun).spec()
+    let spec = try #require(await parse(line) as? DockerRun).flags.spec()
     #expect(spec.name == "web" && spec.task.container.args == ["-g", "x"] && spec.task.ports.map(\.hostPort) == [80])
     #expect(spec.task.restart.condition == .onFailure && spec.task.restart.maxAttempts == 3)
     #expect(spec.task.namedVolumes.map(\.source) == ["data"] && spec.task.container.options.extraHosts == ["a=1.2.3.4"])
-    #expect(try #require(await parse("docker run --rm busybox") as? DockerRun).spec().mode.replicas == 0)
   }
 
   @Test func `Docker run accepts alternative option names such as --net and -h`() async throws {
     let line = "docker run --rm -d --name db -h inner --net back --net-alias sql --sig-proxy=false box -h"
     let run = try #require(await parse(line) as? DockerRun)
-    let spec = try run.spec()
+    let spec = try run.flags.spec()
     #expect(spec.task.container.hostname == "inner" && spec.task.container.args == ["-h"] && !run.sigProxy)
     #expect(spec.task.memberships == [NetworkAttachment(name: "back", aliases: ["sql"])])
     #expect(spec.isRemovedOnExit && spec.mode.replicas == 1 && spec.containerName == "db")
@@ -38,7 +37,7 @@ struct DockerCommandLineTests {
 
   @Test func `The health command of docker run becomes a readiness check, not liveness`() async throws {
     let line = "docker run -d --health-cmd true --health-interval 2s --health-retries 0 --log-opt max-size=1m box"
-    let task = try #require(await parse(line) as? DockerRun).spec().task
+    let task = try #require(await parse(line) as? DockerRun).flags.spec().task
     #expect(task.readiness?.interval == .seconds(2) && task.readiness?.retries == 3 && task.liveness == nil)
     #expect(task.container.options.logMaxBytes == 1 << 20)
   }
@@ -57,6 +56,12 @@ struct DockerCommandLineTests {
     #expect(error?.message.contains(name) == true)
   }
 
+  @Test(arguments: ["commit", "save", "pause", "swarm", "service", "stack", "compose watch", "compose publish"])
+  func `A command that Warren lacks is refused with what to use instead`(command: String) async {
+    let error = await #expect(throws: WarrenError.self) { _ = try await parse("docker \(command)") }
+    #expect(error?.message.contains("--help") == false)
+  }
+
   @Test func `Docker list filters combine labels with AND and names with OR`() throws {
     let rows = [("a", ["x", "y"]), ("b", ["x"]), ("c", ["x", "y"])].map { name, labels in
       ListOptions.Row(record: .init(texts: ["Name": name]), attributes: ["name": [name], "label": labels])
@@ -64,17 +69,5 @@ struct DockerCommandLineTests {
     let list = try ListOptions.parse(["name=^a", "name=b", "label=x", "label=y"].map { "--filter=\($0)" })
     #expect(try list.select(rows, ["name", "label"]).map(\.attributes["name"]) == [["a"]])
     #expect(throws: WarrenError.self) { try list.select(rows, ["name"]) }
-  }
-
-  @Test func `A format template can index a list within its bounds`() throws {
-    let record = try Google_Protobuf_Struct(jsonString: #"{"RepoDigests": ["a"]}"#)
-    #expect(try RecordFormat.render([record], template: "{{index .RepoDigests 0}}") == "a\n")
-    #expect(throws: WarrenError.self) { try RecordFormat.render([record], template: "{{index .RepoDigests 1}}") }
-  }
-
-  @Test func `A format template can read nested fields and labels`() throws {
-    let record = try Google_Protobuf_Struct(jsonString: #"{"State": {"Running": true}, "Labels": {"a.b": "c"}}"#)
-    #expect(try RecordFormat.render([record], template: #"{{.State.Running}} {{index .Labels "a.b"}}"#) == "true c\n")
-    #expect(throws: WarrenError.self) { try RecordFormat.render([record], template: "{{.State.Other}}") }
   }
 }

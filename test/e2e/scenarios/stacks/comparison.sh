@@ -5,7 +5,7 @@ machine_boot
 start_surroundings
 # One case of each topic. "make test-all PARTS=compose" runs all of them.
 cases=(
-  cli-run depends-on dns-names docker-socket env-files health-timings health-wrong hooks limits mounts-bind
+  cli-manuals cli-run depends-on dns-names docker-socket env-files health-timings health-wrong hooks limits mounts-bind
   networks-isolation ordinary-forms override ports-common restart-failure secrets-file signals update-order users
   volumes-filled
 )

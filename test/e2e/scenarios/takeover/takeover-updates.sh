@@ -93,7 +93,7 @@ check "a local build is not tracked" state_is shop_own UNTRACKED
 before=$(processes)
 check "a pull of the same image and a deploy" eval 'compose pull db && compose up -d --wait'
 check "replace no container" equal "$(processes)" "$before"
-check "a pull refuses the local build" refuses 1 "may be a stranger's" compose pull own
+check "a pull skips the local build" refuses 0 "may be a stranger's" compose pull own
 
 publish db two
 check "a pull of a new image and a restart" eval 'compose pull db && compose restart db'

@@ -1,9 +1,9 @@
-import ArgumentParser
+package import ArgumentParser
 import ClientKit
 import CommandKit
 
-struct RegistryLogout: AsyncParsableCommand {
-  static let configuration = CommandConfiguration(
+package struct RegistryLogout: AsyncParsableCommand {
+  package static let configuration = CommandConfiguration(
     commandName: "logout", abstract: "Delete the login for a registry, on every node.",
     discussion: example("warren registry logout registry.local:5000", note: "Images that nodes have pulled stay."))
 
@@ -11,7 +11,9 @@ struct RegistryLogout: AsyncParsableCommand {
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
-  func run() async throws {
+  package init() {}
+
+  package func run() async throws {
     let answer = try await options.withClient {
       try await $0.deleteSecret(.registry, registry.host, options.callOptions)
     }
