@@ -283,8 +283,8 @@ let package = Package(
     library(
       "Worker/DockerAPI",
       [
-        "CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging,
-        .nioCore,
+        "CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .crypto, .httpTypes, .hummingbird,
+        .logging, .nioCore,
       ], small),
     .target(name: "CLogDriver", dependencies: ["CLogWriter"], path: "Sources/Worker/CLogDriver"),
     library("Worker/Sockets", ["CLinux", "ClusterModel"]),

@@ -46,11 +46,12 @@ struct DockerClient: Sendable {
     server.details = (details + images).indexed { $0["Id"].text }
     let networks = try await lines(["network", "ls", "--quiet", "--no-trunc"], to: "list Docker's networks")
     server.networks = try await objects("network", networks).indexed { $0["Name"].text }
+    let info = try DockerObject(json: try await run(["info", "--format", "{{json .}}"], to: "ask Docker about itself"))
     let supports = [
-      "MemoryLimit": "mem_limit", "CPUCfsQuota": "cpus", "CPUShares": "cpu_shares", "PidsLimit": "pids_limit",
+      "MemoryLimit": "mem_limit", "CpuCfsQuota": "cpus", "CPUShares": "cpu_shares", "PidsLimit": "pids_limit",
     ]
-    let format = supports.map { "{{if not .\($0)}}\($1)\n{{end}}" }.joined()
-    server.discardedLimits = Set(try await lines(["info", "--format", format], to: "ask Docker about itself"))
+    server.discardedLimits = Set(supports.filter { !info[$0.key].flag }.values)
+    server.info = info
     return server
   }
 
@@ -71,12 +72,6 @@ struct DockerClient: Sendable {
     let arguments = ["history", "--human=false", "--format={{.Size}}", image["Id"].text]
     let layers = try await lines(arguments, tolerating: [1], to: "measure Docker's images")
     return max(image["Size"].number, layers.compactMap { Int64($0) }.reduce(0, +))
-  }
-
-  /// Whether Docker remaps user ids (userns or rootless), so that containers and the host see different file owners.
-  func shiftsOwners() async throws -> Bool {
-    let options = try await lines(["info", "--format", "{{json .SecurityOptions}}"], to: "ask Docker about itself")
-    return options.contains { $0.contains("name=userns") || $0.contains("name=rootless") }
   }
 
   /// The paths that a container has added or changed outside its mounts.

@@ -15,7 +15,7 @@ package enum DockerGuard {
     _ request: DeployRequest, among nodes: [ClusterNode], _ client: WarrenClient, _ options: ClientSettings
   ) async throws {
     guard let name = request.documents.stack, let node = nodes.first(where: \.runsTasksOnThisMachine) else { return }
-    if try TakeoverRecords(on: node).unfinished().contains(where: { $0.stacks.contains(name) }) {
+    if try await isUnfinished(name, on: node, client, options) {
       throw WarrenError(
         .failedPrecondition,
         "the takeover of \(name) from Docker has not finished, and its volumes may be incomplete; nothing was changed; "
@@ -42,6 +42,15 @@ package enum DockerGuard {
       .failedPrecondition,
       "Docker has project \(name), or its data, on this machine: \(conflicts.joined(separator: "; ")); "
         + "nothing was changed; take it over with 'warren compose up -d --from-docker', or use --ignore-docker")
+  }
+
+  private static func isUnfinished(
+    _ stack: String, on node: ClusterNode, _ client: WarrenClient, _ options: ClientSettings
+  ) async throws -> Bool {
+    if try TakeoverRecords(on: node).unfinished().contains(where: { $0.stacks.contains(stack) }) { return true }
+    // Other users depend on the node's report, which lags by some seconds. Once the stack exists, its copies are whole.
+    guard geteuid() != 0, node.faults?.unfinishedTakeovers.contains(stack) == true else { return false }
+    return try await client.allServices(stack: stack, options.callOptions).isEmpty
   }
 
   /// Throws if `docker run` would create an empty volume with the name of a Docker volume that has data.

@@ -73,8 +73,9 @@ struct DockerProject {
     } catch let error as DocumentError {
       return ["Docker's containers of \(name) cannot be compared with the files: \(error.message)"]
     }
-    // Skip this if the project's files have unsupported keys too, because those have already been reported.
-    var found = documents.unsupported.isEmpty ? running.unsupported.map { "in Docker, \($0.message)" } : []
+    // The files' own unsupported keys have been reported already.
+    let reported = Set(documents.unsupported.map(\.key))
+    var found = running.unsupported.filter { !reported.contains($0.key) }.map { "in Docker, \($0.message)" }
     for actual in running.services {
       guard let container = containers(of: actual).first, let declared = service(of: container) else { continue }
       let keys = differingKeys(of: container, actual.spec, from: declared.spec)

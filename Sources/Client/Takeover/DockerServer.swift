@@ -21,8 +21,15 @@ package struct DockerServer: Sendable {
   var files: [String: [String: [UInt8]]] = [:]
   /// Docker's data directory, `DockerRootDir`.
   var root = "/var/lib/docker"
+  /// What `docker info` prints.
+  var info = DockerObject()
   /// The Compose keys of the limits that the kernel cannot enforce. Docker drops them from its containers.
   var discardedLimits: Set<String> = []
+
+  /// Whether Docker remaps user ids (userns or rootless), so that containers and the host see different file owners.
+  var shiftsOwners: Bool {
+    info["SecurityOptions"].texts.contains { $0.contains("name=userns") || $0.contains("name=rootless") }
+  }
 
   func containers(of stack: String) -> [DockerContainer] { containers.filter { $0.stack == stack && !$0.isOneOff } }
 
@@ -34,9 +41,9 @@ package struct DockerServer: Sendable {
     container.networkOwner.flatMap { owner in containers.first { $0.id == owner || $0.name == owner } }
   }
 
-  /// The stacks that are running or would start at boot. Excludes buildx builders, since Warren builds with Docker.
+  /// The stacks that are running or would start at boot. Excludes buildx builders, which belong to Docker.
   package var activeStacks: [String] {
-    Set(containers.filter { $0.isActive && !$0.name.hasPrefix("buildx_buildkit_") }.map(\.stack)).sorted()
+    Set(containers.filter { $0.isActive && !$0.isBuilder }.map(\.stack)).sorted()
   }
 
   /// Returns the stack of the project or the container with this name.
@@ -80,4 +87,8 @@ package struct DockerServer: Sendable {
     let volumes = all.flatMap(\.mounts).compactMap { volume($0.volume) }.filter { $0.options?.isEmpty != false }
     return Set(networks + namespaces + volumes.map { "volume \($0.name)" })
   }
+}
+
+extension DockerContainer {
+  var isBuilder: Bool { name.hasPrefix("buildx_buildkit_") }
 }

@@ -87,6 +87,9 @@ struct TakeoverPlan {
     if !["", "bridge", "overlay"].contains(driver) {
       findings.differences.append("network \(name) has the driver \(driver), and would be an ordinary one in Warren")
     }
+    if found["EnableIPv6"].flag {
+      findings.warnings.append("network \(name) has IPv6, but its containers get only IPv4 addresses in Warren")
+    }
     var request = Warren_V1_CreateNetworkRequest()
     request.name = name
     request.internal = found["Internal"].flag

@@ -37,7 +37,7 @@ struct TakeoverPlanner {
     let all = try await site.volumes()
     let made = record?.copies(among: all) ?? []
     var plan = TakeoverPlan(projects, in: server, own: all.filter { !made.contains($0) })
-    if try await site.docker.shiftsOwners() {
+    if server.shiftsOwners {
       plan.findings.obstacles.append(
         "Docker shifts the owners of files (userns-remap, or rootless); move the volumes with 'warren volume import'")
     }

@@ -66,10 +66,14 @@ package struct TakeoverRun {
     reading read: (DockerServer.Group, DockerServer) throws -> [ProjectSource]
   ) async throws -> Bool {
     try await site.exclusively { flag in
-      let named = try choose(try await survey())
+      let server = try await survey()
+      let named = try choose(server)
       try await settleUnfinished(among: named)
       let moves = try await plan(named, reading: read, flag)
+      let registries = RegistryAccess(info: server.info, images: server.containers.map(\.image))
+      present(registries)
       try requireFeasible(moves.map(\.plan.findings))
+      if !isDryRun { try registries.write() }
       for move in moves where !isDryRun {
         var change = try await TakeoverSwitch(move.plan, move.record, at: site, flag: flag, waitOptions: waitOptions)
         try await change.run()
@@ -181,6 +185,16 @@ package struct TakeoverRun {
     for line in plan.lines { show("  \(line)") }
     let accepted = acceptsDifferences ? plan.findings.differences + plan.findings.addresses : []
     Terminal.warnings(plan.findings.warnings + accepted)
+  }
+
+  private func present(_ registries: RegistryAccess) {
+    let show = isDryRun ? Terminal.safeLine : Terminal.safeNote
+    if !registries.lines.isEmpty { show("Reaching registries as Docker does\(isDryRun ? " would" : ""):") }
+    for line in registries.lines { show("  \(line)") }
+    if !registries.files.isEmpty, site.nodes.count > 1 {
+      Terminal.notes(["the other nodes need these files too: \(registries.files.map(\.path).joined(separator: ", "))"])
+    }
+    Terminal.warnings([registries.proxyAdvice].compactMap(\.self))
   }
 
   private func requireFeasible(_ all: [TakeoverFindings]) throws {

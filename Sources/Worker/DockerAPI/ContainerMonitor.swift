@@ -28,16 +28,14 @@ package struct ContainerMonitor: Sendable {
   }
 
   /// The statistics of a container. A streamed response ends when the container does.
-  func body(of request: StatisticsRequest, for task: ClusterTask, named name: String, on node: ClusterNode?)
-    -> ResponseBody
-  {
+  func body(of request: StatisticsRequest) -> ResponseBody {
     ResponseBody { writer in
       var earlier: ResourceUsage?
       while true {
-        let current = await usage(task.id)
+        let current = await usage(request.task.id)
         let isLast = current == nil || !request.isStream && (request.isOneShot || earlier != nil)
         if request.isStream || isLast {
-          let document = StatisticsRequest.document(of: task, named: name, current, after: earlier, on: node)
+          let document = request.document(current, after: earlier)
           try await writer.write(ByteBuffer(string: DockerServer.json(document)))
         }
         if isLast { return try await writer.finish(nil) }

@@ -5,10 +5,16 @@ import Foundation
 /// their routes when a field is missing.
 struct DockerDocuments {
   let catalog: Catalog
+  /// Whether the client is a monitor, which has `docker_logs` and sees one node as Docker would show it. Otherwise it
+  /// may be a proxy, whose routes depend on each container's id, name and state.
+  var isForMonitor = false
+  var now = Timestamp.epoch
 
   /// Whether a task is shown as running. A task on a node that is down is not. A task on a rebooting node is shown as
   /// stopped if another task of the service is serving, so that a proxy switches to the other task in time.
   func isRunning(_ task: ClusterTask) -> Bool {
+    // A monitor's catalog has this node's own knowledge, which does not depend on what the managers think of the node.
+    if isForMonitor { return task.status.state == .running }
     guard task.status.state == .running, let node = task.nodeID.flatMap(catalog.node), node.state == .ready else {
       return false
     }
@@ -127,7 +133,7 @@ struct DockerDocuments {
         body["Status"] =
           [
             "State": state(of: task), "Timestamp": task.status.since.rfc3339,
-            "ContainerStatus": ["ContainerID": task.id.rawValue],
+            "ContainerStatus": ["ContainerID": id(of: task)],
             "PortStatus": ["Ports": address == nil ? [] : task.spec.ports.filter { !$0.isMesh }.map(Self.port)],
           ] as [String: Any]
         body["NetworksAttachments"] = own.compactMap { network -> [String: Any]? in

@@ -10,7 +10,7 @@ package struct DockerRoutes: Sendable {
     case json(Any)
     case events(Filters)
     case logs(TaskID, LogRequest)
-    case statistics(ClusterTask, name: String, StatisticsRequest)
+    case statistics(StatisticsRequest)
     case failure(status: Int, message: String)
   }
 
@@ -24,8 +24,8 @@ package struct DockerRoutes: Sendable {
     (self.cluster, self.node, self.version) = (cluster, node, version)
   }
 
-  /// - Parameter catalog: nil until the node has received a catalog from a manager.
-  func answer(method: String, path: String, query: [String: String], catalog: Catalog?) -> Answer {
+  /// - Parameter documents: nil until the node has received a catalog from a manager.
+  func answer(method: String, path: String, query: [String: String], documents: DockerDocuments?) -> Answer {
     guard method == "GET" || method == "HEAD" else {
       return .failure(status: 403, message: "Warren's Docker API is read-only; make changes with the warren command")
     }
@@ -33,18 +33,18 @@ package struct DockerRoutes: Sendable {
     if parts.first?.wholeMatch(of: /v[0-9.]+/) != nil { parts.removeFirst() }
     if parts == ["_ping"] { return .ping }
     // Fail rather than return an empty list: a proxy keeps its routes after an error, but an empty list erases them.
-    guard let catalog else {
+    guard let documents else {
       return .failure(status: 503, message: "this node has not heard from a manager yet; try again")
     }
     do throws(Filters.Invalid) {
-      return try answer(parts, try Filters(json: query["filters"]), query, catalog)
+      return try answer(parts, try Filters(json: query["filters"]), query, documents)
     } catch { return .failure(status: 400, message: error.message) }
   }
 
-  private func answer(_ parts: [String], _ filters: Filters, _ query: [String: String], _ catalog: Catalog)
+  private func answer(_ parts: [String], _ filters: Filters, _ query: [String: String], _ documents: DockerDocuments)
     throws(Filters.Invalid) -> Answer
   {
-    let documents = DockerDocuments(catalog: catalog)
+    let catalog = documents.catalog
     func list(_ documents: [DockerDocument]) throws(Filters.Invalid) -> Answer {
       .json(try filters.apply(to: documents).map { $0.body() })
     }
@@ -58,7 +58,7 @@ package struct DockerRoutes: Sendable {
     }
     switch (parts.first, parts.count) {
     case ("version", 1): return .json(versionDocument(catalog))
-    case ("info", 1): return .json(info(catalog))
+    case ("info", 1): return .json(info(documents))
     case ("events", 1) where query["until"]?.isEmpty == false:
       return .failure(status: 400, message: "Warren's Docker API keeps no past events; use: warren events --since")
     case ("events", 1): return .events(filters)
@@ -74,17 +74,21 @@ package struct DockerRoutes: Sendable {
       if let node = catalog.node(NodeID(parts[1])) { return .json(documents.document(node).body()) }
       return one("node", among: (catalog.nodes + documents.removedNodes).map(documents.document))
     case ("containers", 2) where parts[1] == "json":
-      let showsAll = query.flag("all") == true || filters.has("status")
-      return try list(documents.containers(onlyRunning: !showsAll))
+      // For a proxy, an unhealthy container does not count as running.
+      let showsAll =
+        query.flag("all") == true || filters.has("status") || filters.asks("health", for: ["unhealthy", "starting"])
+      return try list(documents.containers(showsAll: showsAll))
     case ("containers", 3) where parts[2] == "json":
-      return container(parts[1], in: catalog) { .json(documents.inspection(of: $0).body()) }
+      return container(parts[1], in: documents) { .json(documents.inspection(of: $0).body()) }
     case ("containers", 3) where parts[2] == "logs":
       let request = try LogRequest(query)
-      return container(parts[1], in: catalog) { .logs($0.id, request) }
+      return container(parts[1], in: documents) { .logs($0.id, request) }
     case ("containers", 3) where parts[2] == "stats":
-      return container(parts[1], in: catalog) {
-        .statistics($0, name: documents.name(of: $0), StatisticsRequest(query))
-      }
+      return container(parts[1], in: documents) { .statistics(StatisticsRequest(query, for: $0, in: documents)) }
+    case ("images", 3...) where parts.last == "json":
+      let name = parts.dropFirst().dropLast().joined(separator: "/")
+      return documents.image(name).map { .json($0) }
+        ?? .failure(status: 404, message: "no such image: \(name.prefix(200))")
     default:
       return .failure(
         status: 403,
@@ -94,24 +98,24 @@ package struct DockerRoutes: Sendable {
     }
   }
 
-  private func container(_ name: String, in catalog: Catalog, _ answer: (ClusterTask) -> Answer) -> Answer {
-    if let task = task(named: name, in: catalog) { return answer(task) }
-    let matches = catalog.tasks.filter { $0.id.rawValue.hasPrefix(name) }
-    return matches.count == 1
-      ? answer(matches[0]) : .failure(status: 404, message: "no such container: \(name.prefix(200))")
+  private func container(_ name: String, in documents: DockerDocuments, _ answer: (ClusterTask) -> Answer) -> Answer {
+    task(named: name, in: documents).map(answer)
+      ?? .failure(status: 404, message: "no such container: \(name.prefix(200))")
   }
 
   /// Finds a task by id, name or host name. Programs look themselves up by host name, which in Docker is the short id.
-  private func task(named name: String, in catalog: Catalog) -> ClusterTask? {
+  private func task(named name: String, in documents: DockerDocuments) -> ClusterTask? {
+    let catalog = documents.catalog
     let id = TaskID(String(name.split(separator: ".").last ?? ""))
     if let task = catalog.task(id), name == id.rawValue || name == task.swarmName { return task }
     // Tasks can share a host name. Programs look themselves up at startup, so prefer the newest task on this node.
     let live = catalog.tasks(withHostname: name).filter { !$0.status.state.isTerminal }
     let local = live.filter { $0.nodeID == node }
-    // A search by `container_name` reads the whole catalog, so it comes last.
-    let documents = DockerDocuments(catalog: catalog)
-    let found = [local, live].first { !$0.isEmpty } ?? catalog.tasks.filter { documents.name(of: $0) == name }
-    return found.max { ($0.meta.createdAt, $0.id) < ($1.meta.createdAt, $1.id) }
+    // The other names need a search of the whole catalog, so they come last.
+    let found = [local, live].first { !$0.isEmpty } ?? documents.tasks(matching: name)
+    // A task's usual host name is also its Compose name. During an update, a monitor means the one that runs.
+    let running = documents.isForMonitor ? found.filter(documents.isRunning) : []
+    return (running.isEmpty ? found : running).max { ($0.meta.createdAt, $0.id) < ($1.meta.createdAt, $1.id) }
   }
 
   private func versionDocument(_ catalog: Catalog) -> [String: Any] {
@@ -124,9 +128,11 @@ package struct DockerRoutes: Sendable {
     ]) { $1 }
   }
 
-  private func info(_ catalog: Catalog) -> [String: Any] {
+  private func info(_ documents: DockerDocuments) -> [String: Any] {
+    let catalog = documents.catalog
     let (nodes, own) = (catalog.nodes, catalog.node(node))
-    let running = catalog.tasks.count(where: DockerDocuments(catalog: catalog).isRunning)
+    let running = catalog.tasks.count(where: documents.isListed)
+    let all = documents.isForMonitor ? documents.containerTasks.count : running
     let swarm: [String: Any] = [
       "NodeID": node.rawValue, "NodeAddr": own?.apiAddress ?? "", "LocalNodeState": "active", "ControlAvailable": true,
       "Nodes": nodes.count,
@@ -135,8 +141,8 @@ package struct DockerRoutes: Sendable {
     return [
       "ID": cluster.rawValue, "Name": own?.description.hostname ?? node.rawValue, "ServerVersion": version,
       "OperatingSystem": "Warren",
-      "OSType": "linux", "Architecture": own?.description.architecture ?? "", "Containers": running,
-      "ContainersRunning": running,
+      "OSType": "linux", "Architecture": own?.description.architecture ?? "", "Containers": all,
+      "ContainersRunning": running, "ContainersPaused": 0, "ContainersStopped": all - running,
       "NCPU": (own?.description.resources.nanoCPUs ?? 0) / 1_000_000_000,
       "MemTotal": own?.description.resources.memoryBytes ?? 0, "Swarm": swarm,
     ]

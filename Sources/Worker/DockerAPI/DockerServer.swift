@@ -13,7 +13,7 @@ package struct DockerServer: Sendable {
   private let now: @Sendable () -> Timestamp
   private let catalog: @Sendable () async -> Catalog?
   /// Called with each request that the API does not serve, such as `POST /images/create`, and the pid of its client.
-  package var onRefusal: @Sendable (_ request: String, _ pid: Int32) -> Void = { _, _ in }
+  package var onRefusal: @Sendable (_ request: String, _ isWrite: Bool, _ pid: Int32) -> Void = { _, _, _ in }
   /// Serves logs and statistics. If nil, those requests are refused, because logs may hold secrets.
   package var monitor: ContainerMonitor?
 
@@ -41,7 +41,8 @@ package struct DockerServer: Sendable {
     }
     var response =
       switch routes.answer(
-        method: request.method.rawValue, path: request.uri.path, query: Dictionary(query) { $1 }, catalog: catalog)
+        method: request.method.rawValue, path: request.uri.path, query: Dictionary(query) { $1 },
+        documents: catalog.map(documents))
       {
       case .ping: Response(.ok, type: "text/plain; charset=utf-8", text: "OK")
       case .json(let body): Response(.ok, type: "application/json", text: Self.json(body))
@@ -52,16 +53,18 @@ package struct DockerServer: Sendable {
           status: .ok, headers: [.contentType: "application/json"], body: events(after: catalog ?? Catalog(), filters))
       case .logs(let task, let request):
         monitored(type: "application/vnd.docker.multiplexed-stream") { $0.body(of: request, for: task) }
-      case .statistics(let task, let name, let request):
-        monitored(type: "application/json") {
-          $0.body(of: request, for: task, named: name, on: catalog?.node(routes.node))
-        }
+      case .statistics(let request): monitored(type: "application/json") { $0.body(of: request) }
       }
     if response.status == .forbidden, let pid = await HTTPServer.clientProcess() {
-      onRefusal(Self.summary(method: request.method.rawValue, path: request.uri.path), pid)
+      let isWrite = request.method != .get && request.method != .head
+      onRefusal(Self.summary(method: request.method.rawValue, path: request.uri.path), isWrite, pid)
     }
     if let name = HTTPField.Name("Api-Version") { response.headers[name] = DockerRoutes.apiVersion }
     return response
+  }
+
+  private func documents(_ catalog: Catalog) -> DockerDocuments {
+    DockerDocuments(catalog: catalog, isForMonitor: monitor != nil, now: now())
   }
 
   private func monitored(type: String, _ body: (ContainerMonitor) -> ResponseBody) -> Response {
@@ -83,10 +86,9 @@ package struct DockerServer: Sendable {
       while true {
         try await Task.sleep(for: Self.eventInterval)
         guard let later = await catalog(), later.version != earlier.version else { continue }
-        let lines = DockerDocuments(catalog: later).events(since: DockerDocuments(catalog: earlier), at: now()).filter(
-          filters.matches
-        )
-        .map { Self.json($0.body()) }
+        let lines = documents(later).events(since: documents(earlier)).filter(filters.matches).map {
+          Self.json($0.body())
+        }
         if !lines.isEmpty { try await writer.write(ByteBuffer(string: lines.joined())) }
         earlier = later
       }

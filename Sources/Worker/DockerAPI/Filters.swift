@@ -21,6 +21,8 @@ struct Filters: Sendable {
 
   func has(_ key: String) -> Bool { values[key] != nil }
 
+  func asks(_ key: String, for anyOf: [String]) -> Bool { values[key]?.contains(where: anyOf.contains) ?? false }
+
   func apply(to documents: [DockerDocument]) throws(Invalid) -> [DockerDocument] {
     if let first = documents.first,
       let key = values.keys.first(where: { first.attributes[$0] == nil && !["id", "name", "label"].contains($0) })
@@ -34,8 +36,9 @@ struct Filters: Sendable {
   func matches(_ document: DockerDocument) -> Bool {
     values.allSatisfy { key, wanted in
       switch key {
-      case "id": wanted.contains(where: document.id.hasPrefix)
-      case "name": wanted.contains { document.name.contains($0) }
+      case "id": document.attributes[key, default: [document.id]].contains { wanted.contains(where: $0.hasPrefix) }
+      case "name":
+        document.attributes[key, default: [document.name]].contains { name in wanted.contains { name.contains($0) } }
       case "label":
         wanted.allSatisfy { label in document.labels.contains { label == $0.key || label == "\($0.key)=\($0.value)" } }
       default: document.attributes[key]?.contains(where: wanted.contains) ?? false
@@ -49,6 +52,7 @@ struct DockerDocument {
   let id: String
   let name: String
   let labels: [String: String]
+  /// The values of each filter key. `id` and `name` are needed only for an object that has several.
   var attributes: [String: [String]] = [:]
   /// Builds the JSON object. It is a closure so that only the documents that are sent get built.
   let body: () -> [String: Any]

@@ -21,6 +21,11 @@ import Testing
     #expect(site.conditions.first?.nextStep == "warren service restart web")
   }
 
+  @Test mutating func aRefusedWriteToTheDockerAPIIsACondition() throws {
+    try site.report { $0.warnings = [TaskStatus.refusedWriteWarning] }
+    #expect(site.kinds == ["docker-write-refused"])
+  }
+
   @Test mutating func helpersThatCannotStartAreOneConditionOfTheirNode() throws {
     var faults = NodeFaults()
     faults.failedHelpers = ["DNS resolver", "IPv6 relay"]

@@ -9,6 +9,7 @@ import Testing
   private var node = ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "edge"))
   private var service: ClusterService
   private var task: ClusterTask
+  private var isForMonitor = false
   private static let hidden = "HIDDEN"
 
   init() {
@@ -32,6 +33,7 @@ import Testing
       "n1", IPv4Address("10.72.1.9"), TaskStatus(state: .running, message: Self.hidden)
     )
     task.status.exposedPorts = ["443/tcp"]
+    task.status.health = TaskHealth(state: .healthy, isReady: true, output: Self.hidden)
     (node.state, node.keys, node.apiAddress) = (.ready, [Self.hidden], "192.0.2.1:8080")
   }
 
@@ -39,11 +41,15 @@ import Testing
     Catalog([.init(node), .init(ClusterNetwork(id: "w1", name: "proxy")), .init(service), .init(task)])
   }
 
+  private func documents(_ catalog: Catalog) -> DockerDocuments {
+    DockerDocuments(catalog: catalog, isForMonitor: isForMonitor, now: .epoch + .seconds(300))
+  }
+
   private func answer(_ path: String, _ query: [String: String] = [:], method: String = "GET", in catalog: Catalog?)
     -> (status: Int, body: Any)
   {
     switch DockerRoutes(cluster: "c", node: "n1", version: "1").answer(
-      method: method, path: path, query: query, catalog: catalog)
+      method: method, path: path, query: query, documents: catalog.map(documents))
     {
     case .json(let body):
       (200, (try? JSONSerialization.jsonObject(with: Data(DockerServer.json(body).utf8))) ?? "no JSON")
@@ -71,6 +77,8 @@ import Testing
     ("/tasks", "0.Status.State", "running"), ("/tasks", "0.NetworksAttachments.0.Network.ID", "w1"),
     ("/tasks/t1", "NetworksAttachments.0.Addresses.0", "10.72.1.9/32"),
     ("/containers/json", "0.Names.0", "/shop_web.1.t1"),
+    ("/containers/json", "0.Names.1", "/shop-web-1"), ("/containers/json", "0.Status", "Up 5 minutes (healthy)"),
+    ("/containers/shop-web-1/json", "State.Health.Status", "healthy"), ("/images/web:1/json", "RepoTags.0", "web:1"),
     ("/containers/json", "0.Ports.1.PrivatePort", "443"),
     ("/containers/t1/json", "NetworkSettings.Networks.proxy.IPAddress", "10.72.1.9"),
     ("/containers/shop_web.1.t1/json", "NetworkSettings.Ports.80/tcp.0.HostPort", "8088"),
@@ -124,17 +132,17 @@ import Testing
     #expect(value("/containers/json", "0") == nil && value("/containers/json", "0.Id", ["all": "1"]) == "t1")
     let after = DockerDocuments(catalog: catalog)
     #expect(
-      (after.events(since: before, at: .epoch) + before.events(since: after, at: .epoch)).map {
+      (after.events(since: before) + before.events(since: after)).map {
         $0.body()["Action"] as? String
-      } == ["die", "start"])
+      } == ["die", "start", "health_status: healthy"])
   }
 
   @Test mutating func `A label change produces one event and shows on running containers`() {
     let before = DockerDocuments(catalog: catalog)
     service.spec.labels["rule"] = "new"
     #expect(
-      DockerDocuments(catalog: catalog).events(since: before, at: .epoch).count == 1
-        && before.events(since: before, at: .epoch).isEmpty)
+      DockerDocuments(catalog: catalog).events(since: before).count == 1
+        && before.events(since: before).isEmpty)
     #expect(value("/containers/t1/json", "Config.Labels.rule") == "new")
     #expect(before.labels(of: task)["com.docker.compose.service"] == "web")
   }
@@ -142,10 +150,12 @@ import Testing
   @Test func `A restart, a short run and a removal each produce events`() {
     func actions(from old: ClusterTask?, to new: ClusterTask?) -> [String?] {
       let states = [old, new].map { task in
-        DockerDocuments(catalog: Catalog([.init(node)] + (task.map { [.task($0)] } ?? [])))
+        DockerDocuments(catalog: Catalog([.init(node)] + (task.map { [.task($0)] } ?? [])), isForMonitor: true)
       }
-      return states[1].events(since: states[0], at: .epoch).map { $0.body()["Action"] as? String }
+      return states[1].events(since: states[0]).map { $0.body()["Action"] as? String }
     }
+    var task = task
+    task.status.health = nil
     var restarted = task
     restarted.status.attempt += 1
     var ended = task
@@ -161,8 +171,8 @@ import Testing
 
   @Test func `The event filter that caddy-docker-proxy sends matches Warren's events`() throws {
     let filters = try Filters(json: #"{"scope": ["swarm", "local"], "type": ["service", "container", "config"]}"#)
-    let events = DockerDocuments(catalog: catalog).events(since: DockerDocuments(catalog: Catalog()), at: .epoch)
-    #expect(events.filter(filters.matches).count == 1)
+    let events = DockerDocuments(catalog: catalog).events(since: DockerDocuments(catalog: Catalog()))
+    #expect(events.filter(filters.matches).count == 2)
   }
 
   @Test(arguments: ["", "proxy.example.com"])
@@ -187,6 +197,57 @@ import Testing
     for name in ["front", "t1", "shop_web.1.t1"] { #expect(value("/containers/\(name)/json", "Name") == "/front") }
     task.run = TaskRun()
     #expect(answer("/containers/front/json", in: catalog).status == 404)
+  }
+
+  @Test mutating func `A proxy is told of an unhealthy container, but not that it runs`() {
+    let before = documents(catalog)
+    task.status.health = TaskHealth(state: .unhealthy, isReady: false)
+    #expect(value("/containers/json", "0") == nil && value("/containers/t1/json", "State.Status") == "created")
+    #expect(
+      value("/containers/json", "0.Status", ["filters": #"{"health": ["unhealthy"]}"#]) == "Up 5 minutes (unhealthy)")
+    #expect(
+      documents(catalog).events(since: before).map { $0.body()["Action"] as? String } == [
+        "die", "health_status: unhealthy",
+      ])
+  }
+
+  @Test(arguments: [TaskHealth.State.starting, .unhealthy])
+  mutating func `A container that serves has no health that would make a proxy drop it`(state: TaskHealth.State) {
+    task.status.health = TaskHealth(state: state, isReady: true)
+    #expect(
+      value("/containers/t1/json", "State.Status") == "running" && value("/containers/t1/json", "State.Health") == nil)
+  }
+
+  @Test mutating func `A monitor gets a hexadecimal id and Compose's name, and may use the earlier ones`() throws {
+    isForMonitor = true
+    let id = try #require(value("/containers/json", "0.Id"))
+    #expect(id.wholeMatch(of: /[0-9a-f]{64}/) != nil)
+    for name in [id, String(id.prefix(12)), "shop-web-1", "t1", "shop_web.1.t1"] {
+      #expect(value("/containers/\(name)/json", "Name") == "/shop-web-1")
+    }
+    #expect(value("/containers/json", "0.Id", ["filters": #"{"id": ["t1"], "name": ["shop_web"]}"#]) == id)
+    let image = try #require(value("/containers/t1/json", "Image"))
+    #expect(value("/images/\(image.dropFirst("sha256:".count))/json", "RepoTags.0") == "web:1")
+  }
+
+  @Test(arguments: [false, true]) mutating func `A container between two attempts is restarting`(isForMonitor: Bool) {
+    self.isForMonitor = isForMonitor
+    task.status = TaskStatus(state: .waiting, attempt: 3)
+    task.status.lastExit = ExitStatus(code: 1, reason: Self.hidden, at: .epoch + .seconds(298))
+    #expect(value("/containers/json", "0.Status", ["all": "1"]) == "Restarting (1) 2 seconds ago")
+    #expect(value("/containers/json", "0.State") == (isForMonitor ? "restarting" : nil))
+    #expect(value("/containers/t1/json", "RestartCount") == "3" && !"\(catalog.records)".contains(Self.hidden))
+  }
+
+  @Test mutating func `CPU time gives the right figure with and without the number of cores`() throws {
+    node.description.resources.nanoCPUs = 4_000_000_000
+    var (earlier, later) = (ResourceUsage(), ResourceUsage())
+    (earlier.at, later.at, later.cpuSeconds) = (.epoch + .seconds(10), .epoch + .seconds(12), 2)
+    let document = StatisticsRequest([:], for: task, in: documents(catalog)).document(later, after: earlier)
+    let (now, before) = (document["cpu_stats"] as? [String: Any], document["precpu_stats"] as? [String: Any])
+    let system =
+      try #require(now?["system_cpu_usage"] as? UInt64) - (try #require(before?["system_cpu_usage"] as? UInt64))
+    #expect(system == 8_000_000_000 && now?["online_cpus"] as? Int64 == 4)
   }
 
   @Test(arguments: ["t1", "shop_web.1.t1"]) func `Inspect time does not grow with the number of tasks`(name: String) {

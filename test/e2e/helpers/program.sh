@@ -29,6 +29,15 @@ compose1() {
     "$PWD/usr/bin/docker-compose" | install /dev/stdin docker-compose
 }
 
+# Debian's Glances. Installing its package would start a server.
+glances() {
+  from_debian glances libdouble-conversion3 python3-{certifi,chardet,charset-normalizer,dateutil,defusedxml,distutils} \
+    python3-{docker,idna,packaging,pkg-resources,psutil,requests,six,ujson,urllib3,websocket}
+  printf '#!/bin/sh\nPYTHONPATH=%s LD_LIBRARY_PATH=%s exec /usr/bin/python3 -m glances "$@"\n' \
+    "$PWD/usr/lib/python3/dist-packages:$PWD/usr/lib/python3.11" "$PWD/usr/lib/$(uname -m)-linux-gnu" |
+    install /dev/stdin glances
+}
+
 case $name in
   actionlint | docker-compose | rclone) path=bin/$name fetch=(from_conda "$name") ;;
   ssh) path=bin/ssh fetch=(from_conda openssh) ;;
@@ -38,6 +47,7 @@ case $name in
   pebble | prometheus | sudo) path=usr/bin/$name fetch=(from_debian "$name") ;;
   docker) path=usr/bin/docker fetch=(from_debian docker.io) ;;
   sshd) path=usr/sbin/sshd fetch=(from_debian openssh-server) ;;
+  glances) path=glances fetch=(glances) ;;
   compose1) path=docker-compose fetch=(compose1) ;;
   *) echo "error: $0 does not know the program '$name'" >&2 && exit 2 ;;
 esac

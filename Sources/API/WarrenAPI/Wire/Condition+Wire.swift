@@ -77,6 +77,7 @@ extension NodeFaults {
     isFirewallClosed = wire.firewallClosed
     dockerCopies = wire.dockerCopies
     failedHelpers = wire.failedHelpers
+    unfinishedTakeovers = wire.unfinishedTakeovers
     dashboardProblem = wire.dashboardProblem
     if wire.hasCertificateExpiresAt { certificateExpiresAt = Timestamp(wire: wire.certificateExpiresAt) }
     unreachablePeers = wire.unreachablePeers.map { NodeID($0) }
@@ -94,6 +95,7 @@ extension NodeFaults {
       $0.firewallClosed = isFirewallClosed
       $0.dockerCopies = dockerCopies
       $0.failedHelpers = failedHelpers
+      $0.unfinishedTakeovers = unfinishedTakeovers
       $0.dashboardProblem = dashboardProblem
       if let certificateExpiresAt { $0.certificateExpiresAt = certificateExpiresAt.wire }
       $0.unreachablePeers = unreachablePeers.map(\.rawValue)

@@ -833,6 +833,9 @@ package nonisolated struct Warren_V1_NodeFaults: Sendable {
   /// the processes that it needs and cannot start, such as "DNS resolver"
   package var failedHelpers: [String] = []
 
+  /// the stacks whose takeover from Docker has begun and not ended
+  package var unfinishedTakeovers: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2019,7 +2022,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeFaults"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0\u{3}disk_full\0\u{3}lacks_inodes\0\u{3}largest_items\0\u{3}days_until_full\0\u{3}dashboard_problem\0\u{1}disks\0\u{4}\u{2}failed_helpers\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0\u{3}disk_full\0\u{3}lacks_inodes\0\u{3}largest_items\0\u{3}days_until_full\0\u{3}dashboard_problem\0\u{1}disks\0\u{4}\u{2}failed_helpers\0\u{3}unfinished_takeovers\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2040,6 +2043,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
       case 11: try { try decoder.decodeSingularStringField(value: &self.dashboardProblem) }()
       case 12: try { try decoder.decodeRepeatedMessageField(value: &self.disks) }()
       case 14: try { try decoder.decodeRepeatedStringField(value: &self.failedHelpers) }()
+      case 15: try { try decoder.decodeRepeatedStringField(value: &self.unfinishedTakeovers) }()
       default: break
       }
     }
@@ -2089,6 +2093,9 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if !self.failedHelpers.isEmpty {
       try visitor.visitRepeatedStringField(value: self.failedHelpers, fieldNumber: 14)
     }
+    if !self.unfinishedTakeovers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.unfinishedTakeovers, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2106,6 +2113,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.dashboardProblem != rhs.dashboardProblem {return false}
     if lhs.disks != rhs.disks {return false}
     if lhs.failedHelpers != rhs.failedHelpers {return false}
+    if lhs.unfinishedTakeovers != rhs.unfinishedTakeovers {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -65,6 +65,9 @@ struct TakeoverCommand: AsyncParsableCommand {
           return source
         }
       })
+    guard all else { return }
+    let answer = try await DockerRemoval(site: site, directory: directory.realPath, isDryRun: dryRun).answer()
+    answer.forEach(dryRun ? Terminal.safeLine : Terminal.safeNote)
   }
 
   private func goBack(_ site: TakeoverSite) async throws {

@@ -18,7 +18,10 @@ struct BuildahTool: BuildTool {
   }
 
   func build(_ job: BuildJob) async throws -> String {
-    try await requireFeatures(of: job)
+    if let lack = try await missingFeature(for: job) {
+      throw WarrenError(
+        .failedPrecondition, "cannot \(job.action); \(lack.problem); no service was changed; \(lack.remedy)")
+    }
     let before = try await store.images()
     var log = BuildahLog()
     var held = HeldOutput(isQuiet: job.flags.contains("--quiet") || job.flags.contains("--progress=quiet"))
@@ -71,11 +74,11 @@ struct BuildahTool: BuildTool {
     return ["build"] + flags + job.arguments.flags + [job.build.context]
   }
 
-  /// Refuses syntax that this version does not know. Its own error would be about an unknown instruction or flag.
-  private func requireFeatures(of job: BuildJob) async throws {
-    guard let features = job.dockerfile?.features, !features.isEmpty else { return }
+  /// Finds syntax that this version does not know. Its own error would be about an unknown instruction or flag.
+  func missingFeature(for job: BuildJob) async throws -> (problem: String, remedy: String)? {
+    guard let features = job.dockerfile?.features, !features.isEmpty else { return nil }
     let output = String(decoding: try await LocalProgram.output(program, ["--version"], to: job.action), as: UTF8.self)
-    guard let version = output.firstMatch(of: /(\d+)\.(\d+)/) else { return }
+    guard let version = output.firstMatch(of: /(\d+)\.(\d+)/) else { return nil }
     let installed = [version.1, version.2].compactMap { Int($0) }
     for (feature, line) in features {
       let (buildah, podman, way) =
@@ -85,12 +88,13 @@ struct BuildahTool: BuildTool {
         }
       let needed = program == "podman" ? podman : buildah
       guard installed.lexicographicallyPrecedes(needed) else { continue }
-      throw WarrenError(
-        .failedPrecondition,
-        "cannot \(job.action); \(job.path ?? "dockerfile_inline"):\(line) has \(feature.rawValue), which \(program) "
-          + "\(version.0) does not support; no service was changed; \(way), or install \(program) "
-          + "\(needed[0]).\(needed[1]) or later")
+      let place = "\(job.path ?? "dockerfile_inline"):\(line)"
+      return (
+        "\(place) has \(feature.rawValue), which \(program) \(version.0) does not support",
+        "\(way), or install \(program) \(needed[0]).\(needed[1]) or later"
+      )
     }
+    return nil
   }
 
   /// Prints the builder's lines. A quiet build keeps the last ones instead, to explain a failure.

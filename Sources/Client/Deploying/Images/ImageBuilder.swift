@@ -72,6 +72,25 @@ package struct ImageBuilder {
     }
   }
 
+  /// What would keep this machine from building the services once Docker is gone.
+  package static func obstaclesWithoutDocker(toBuilding services: [DeclaredService]) async -> [String] {
+    let jobs = services.compactMap { service in
+      service.build.flatMap {
+        try? BuildJob($0, of: service.spec.name, name: service.builderName, flags: [], variables: [:])
+      }
+    }
+    if jobs.isEmpty { return [] }
+    guard let tool = BuildahStore.installed.first.map(BuildahTool.init) else {
+      return ["only Docker can build \(jobs.map(\.subject).joined(separator: ", ")); run 'apt-get install buildah'"]
+    }
+    var obstacles: [String] = []
+    for job in jobs {
+      guard let lack = try? await tool.missingFeature(for: job) else { continue }
+      obstacles.append("only Docker can build \(job.subject): \(lack.problem); \(lack.remedy)")
+    }
+    return obstacles
+  }
+
   /// The wanted jobs, each after the jobs that build its bases.
   static func inOrder(of wanted: Set<String>, among jobs: [BuildJob]) -> [BuildJob] {
     var visited: Set<String> = []

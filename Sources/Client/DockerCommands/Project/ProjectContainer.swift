@@ -21,15 +21,8 @@ struct ProjectContainer: Sendable {
     self.task = task
     self.project = project.name
     service = project.name.isEmpty ? task.serviceName : project.key(task.serviceName)
-    let prefix = project.name.isEmpty ? service : "\(project.name)-\(service)"
-    let number = task.slot > 0 ? "\(task.slot)" : task.nodeID?.rawValue ?? "0"
-    if task.run != nil {
-      name = task.spec.container.labels[ServiceSpec.containerNameLabel] ?? "\(prefix)-run-\(task.id)"
-    } else {
-      let stated = project.entry(service)?.containerName ?? serviceLabels[ServiceSpec.containerNameLabel]
-      let plain = stated ?? (project.name.isEmpty ? service : nil)
-      name = (task.slot == 1 ? plain : nil) ?? "\(prefix)-\(number)"
-    }
+    let stated = project.entry(service)?.containerName ?? serviceLabels[ServiceSpec.containerNameLabel]
+    name = task.composeName(project: project.name, stated: stated)
     labels = (project.name.isEmpty ? [:] : task.composeLabels(project: project.name))
       .merging(task.spec.container.labels) { $1 }.merging(serviceLabels) { $1 }
   }

@@ -58,9 +58,15 @@ extension ComposeService {
     guard let address = IPv4Address(text) else {
       throw value.error("'\(text)' is not an IPv4 address; use for example 172.20.0.5")
     }
-    guard let obstacle = obstacle(to: address, in: name) else { return address }
-    try reading.leaveOut(value, obstacle)
-    return nil
+    if let obstacle = obstacle(to: address, in: name) {
+      try reading.leaveOut(value, obstacle)
+      return nil
+    }
+    // The file does not say whether an external network is a macvlan. Docker's own networks are usually in 172.16/12.
+    if resources.networks[name] == nil, !text.hasPrefix("172.") {
+      reading.warn(value, "is reachable only from containers; an address of the LAN needs network_mode: host")
+    }
+    return address
   }
 
   private func obstacle(to address: IPv4Address, in name: String) -> String? {

@@ -92,8 +92,15 @@ struct ComposeService {
     options.dockerAPIPaths = volumes.filter(isSocket).map(\.mount.target)
     guard spec.task.usesDockerAPI, let value = try service.field("volumes") else { return }
     volumes.removeAll(where: isSocket)
-    reading.note(
-      value, "gets Warren's read-only Docker API for docker.sock; x-warren-host-socket: true mounts the node's own")
+    let subject = "gets Warren's read-only Docker API for docker.sock"
+    guard let tool = SocketTool(image: spec.task.container.image) else {
+      return reading.note(value, "\(subject); x-warren-host-socket: true mounts the node's own")
+    }
+    if let problem = tool.problem(readsLogs: options.readsDockerLogs) {
+      reading.warn(value, "mounts docker.sock, but \(problem)")
+    } else {
+      reading.note(value, "\(subject), with which \(tool.name) works")
+    }
   }
 
   private mutating func read(_ field: DocumentValue.Entry, of service: DocumentValue) throws {

@@ -9,6 +9,9 @@ package struct DocumentError: Error, Hashable, Comparable, CustomStringConvertib
 
   package var description: String { "\(place): \(message)" }
 
+  /// The key that the message begins with, in quotes and with or without its value.
+  package var key: Substring { message.dropFirst().prefix { $0 != ":" && $0 != "'" } }
+
   package static func < (left: Self, right: Self) -> Bool {
     (left.place.file, left.place.line, left.place.column, left.message) < (
       right.place.file, right.place.line, right.place.column, right.message

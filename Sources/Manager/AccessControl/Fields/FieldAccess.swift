@@ -195,7 +195,7 @@ enum FieldAccess {
       own_ports data_directory floating_address devices boot_id
     NodeDevices: paths cdi problems
     NodeFaults: disk_low certificate_expires_at unreachable_peers mesh_down firewall_closed docker_copies
-      disk_full lacks_inodes largest_items days_until_full dashboard_problem disks failed_helpers
+      disk_full lacks_inodes largest_items days_until_full dashboard_problem disks failed_helpers unfinished_takeovers
     DiskFault: state directory own file_system lacks_inodes days_until_full ran_out_at services paths
     DiskItem: kind name id disk bytes files partial unused path
     DiskReport: node_id disks items notes

@@ -42,8 +42,8 @@ struct ServiceConditions {
     return examined.flatMap { service in
       let rules = Self(service, inputs)
       let rollout = rules.rollout() ?? rules.stalledRollout()
-      return [rules.health(), rollout, rules.dataLeftBehind(), rules.missingJournal(), rules.lostOutput()].compactMap(
-        \.self)
+      let ofContainers = [rules.missingJournal(), rules.lostOutput(), rules.refusedWrite()]
+      return ([rules.health(), rollout, rules.dataLeftBehind()] + ofContainers).compactMap(\.self)
     }
   }
 
@@ -248,6 +248,16 @@ struct ServiceConditions {
     if affected.isEmpty { return nil }
     let text = "loses its output: the log driver of \(affected.map(\.displayName).abridgedList) has died"
     return condition("log-driver-down", .warning, text, affected, next: "warren service restart \(name)", incident: nil)
+  }
+
+  private func refusedWrite() -> Condition? {
+    let affected = running(withWarning: TaskStatus.refusedWriteWarning)
+    if affected.isEmpty { return nil }
+    return condition(
+      "docker-write-refused", .warning, "tried to make a change through Docker's socket, which is read-only", affected,
+      next: "'\(listTasks)' has the request; turn that feature off or replace the tool; "
+        + "to dismiss this: warren service restart \(name)",
+      incident: nil)
   }
 
   private func missingJournal() -> Condition? {

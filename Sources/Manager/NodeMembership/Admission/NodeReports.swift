@@ -20,6 +20,7 @@ package enum NodeReports {
       transaction.view.service(named: $0) != nil
     }
     faults.failedHelpers = faults.failedHelpers.prefix(8).map { $0.clipped(toBytes: 64) }
+    faults.unfinishedTakeovers = faults.unfinishedTakeovers.prefix(64).map { $0.clipped(toBytes: 64) }
     faults.dashboardProblem = faults.dashboardProblem.clipped(toBytes: 300)
     faults.largestItems = faults.largestItems.prefix(NodeFaults.mostLargestItems).map { item in
       var item = item

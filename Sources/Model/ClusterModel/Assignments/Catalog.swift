@@ -54,7 +54,7 @@ package struct Catalog: Sendable {
   }
 }
 
-/// A redacted copy of a stored object, with only its names, labels, image, ports, addresses and state.
+/// A redacted copy of a stored object, with only its names, labels, image, limits, ports, addresses and state.
 ///
 /// Each initializer starts from an empty object and copies the allowed fields, so a field that is added to the model
 /// later stays hidden.
@@ -117,6 +117,12 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
     if state == .running { state = !task.isMeantToRun ? .stopping : task.status.isServing ? .running : .starting }
     copy.status = TaskStatus(state: state, attempt: task.status.attempt, since: task.status.since)
     copy.status.exposedPorts = task.status.exposedPorts
+    copy.status.imageDigest = task.status.imageDigest
+    copy.status.isStopped = task.status.isStopped
+    copy.status.health = task.status.health.map { TaskHealth(state: $0.state, isReady: $0.isReady) }
+    copy.status.lastExit = task.status.lastExit.map {
+      ExitStatus(code: $0.code, cause: $0.cause, reason: "", at: $0.at)
+    }
     // A one-off task carries a slot number. Set `run` so that the task is not mistaken for the replica in that slot.
     if task.isOneOff { copy.run = TaskRun() }
     return copy
@@ -125,6 +131,8 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
   private static func copy(_ spec: TaskSpec) -> TaskSpec {
     var copy = TaskSpec(container: ContainerSpec(image: spec.container.image))
     (copy.ports, copy.network, copy.isRoundRobin) = (spec.ports, spec.network, spec.isRoundRobin)
+    copy.limits.memoryBytes = spec.limits.memoryBytes
+    copy.limits.nanoCPUs = spec.limits.nanoCPUs
     copy.networks = spec.networks.map { NetworkAttachment(name: $0.name) }
     (copy.container.labels, copy.container.options.exposedPorts) = (
       spec.container.labels, spec.container.options.exposedPorts

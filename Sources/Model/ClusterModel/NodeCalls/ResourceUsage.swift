@@ -26,9 +26,12 @@ package struct ResourceUsage: Sendable, Equatable {
   package var diskWrittenBytes: Int64 = 0
   package var processes = 0
 
-  // `cacheBytes` is the reclaimable cache included in `memoryBytes`. This field and the next two are used only for the
-  // node's own usage history, and are not sent to managers.
+  // The following fields are used only on the node, and are not sent to managers.
+
+  /// The reclaimable cache included in `memoryBytes`.
   package var cacheBytes: Int64 = 0
+  /// The part of the cache that Docker's clients subtract from `memoryBytes`.
+  package var inactiveFileBytes: Int64 = 0
   package var throttledSeconds = 0.0
   /// The number of processes that the kernel has killed for lack of memory.
   package var memoryKills = 0

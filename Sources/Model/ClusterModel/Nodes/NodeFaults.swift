@@ -31,6 +31,8 @@ package struct NodeFaults: Hashable, Sendable {
   package var dashboardProblem = ""
   /// The helper processes that the node needs and cannot start, such as `DNS resolver`.
   package var failedHelpers: [String] = []
+  /// The stacks whose takeover from Docker has begun and not ended. Only root can read the takeovers' records.
+  package var unfinishedTakeovers: [String] = []
 
   package init() {}
 }

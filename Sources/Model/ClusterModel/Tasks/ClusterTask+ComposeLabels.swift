@@ -8,4 +8,15 @@ extension ClusterTask {
       "com.docker.compose.oneoff": isOneOff ? "True" : "False",
     ]
   }
+
+  /// The name that Compose or `docker run` would give this task's container.
+  /// - Parameters:
+  ///   - project: empty if the service is in no stack.
+  ///   - stated: the service's `container_name` or `--name`, which only its first replica gets.
+  package func composeName(project: String, stated: String?) -> String {
+    let prefix = project.isEmpty ? serviceName : "\(project)-\(serviceName.trimmingPrefix("\(project)_"))"
+    if run != nil { return spec.container.labels[ServiceSpec.containerNameLabel] ?? "\(prefix)-run-\(id)" }
+    if slot == 1, let plain = stated ?? (project.isEmpty ? serviceName : nil) { return plain }
+    return "\(prefix)-\(slot > 0 ? "\(slot)" : nodeID?.rawValue ?? "0")"
+  }
 }

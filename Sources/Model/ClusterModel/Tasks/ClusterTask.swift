@@ -166,12 +166,14 @@ package struct TaskStatus: Hashable, Sendable {
   /// Do not change this text. Managers match the exact string.
   package static let noLogDriverWarning = "its log driver died and could not be started again, so its output is lost"
   package static let restartedLogDriverWarning = "its log driver died and was started again; output may be missing"
+  /// Do not change this text. Managers match the exact string.
+  package static let refusedWriteWarning = "it tried to make a change through Docker's socket, which is read-only"
   /// Starts the warning that a task runs its node's copy of an image, because the registry could not be asked for the
   /// tag. Do not change this text. Clients match it.
   package static let keptImagePrefix = "kept its node's image "
   /// The warnings that describe one container, and that conditions report. They end when the task gets a new container.
   package static let containerWarnings =
-    [noJournalWarning, noLogDriverWarning] + ResourceControl.allCases.map(\.warning)
+    [noJournalWarning, noLogDriverWarning, refusedWriteWarning] + ResourceControl.allCases.map(\.warning)
 
   /// The number of times that the worker has restarted the task's container.
   package var attempt = 0

@@ -1,13 +1,11 @@
 import ClusterModel
-import Foundation
 import ProgramSupport
 
 /// Finds Docker's containers that would compete with this node's tasks after a boot.
 enum DockerCheck {
   /// Returns no checks on a machine without Docker.
   static func checks(beside tasks: [ClusterTask], dataDirectory: String) -> [DoctorCheck] {
-    let records = (try? FileManager.default.contentsOfDirectory(atPath: "\(dataDirectory)/takeovers")) ?? []
-    if let project = records.sorted().first(where: { $0.hasSuffix(".json") })?.dropLast(".json".count) {
+    if let project = UnfinishedTakeovers.stacks(in: dataDirectory).first {
       let detail = "the takeover of \(project) has not finished, so it may run neither in Docker nor in Warren"
       return [.warning("docker", detail, fix: "run 'warren takeover \(project)', or add --undo to go back")]
     }

@@ -77,6 +77,7 @@ struct FaultWatch: Service {
         faults.isMeshDown = statuses == nil
         faults.isFirewallClosed = await isFirewallClosed(statuses?.isEmpty == false)
         faults.dockerCopies = Self.dockerCopies(of: await serviceNames())
+        faults.unfinishedTakeovers = UnfinishedTakeovers.stacks(in: role.configuration.dataDirectory)
         faults.dashboardProblem = role.dashboardProblem
         // A helper that has died is started again within seconds, so require two checks in a row here too.
         let stoppedBefore = exchange(&stopped, with: await stoppedHelpers())

@@ -49,8 +49,10 @@ package struct UsageReader: Sendable {
     usage.memoryBytes = number("\(group)/memory.current") ?? 0
     usage.memoryLimitBytes = number("\(group)/memory.max") ?? 0
     usage.throttledSeconds = Double(Self.sum(after: "throttled_usec", in: cpu)) / 1e6
-    usage.cacheBytes = counters(["active_file", "inactive_file", "slab_reclaimable"], in: "\(group)/memory.stat")
-    usage.memoryKills = Int(counters(["oom_kill"], in: "\(group)/memory.events"))
+    let memory = read("\(group)/memory.stat")
+    usage.inactiveFileBytes = Self.counters(["inactive_file"], in: memory)
+    usage.cacheBytes = usage.inactiveFileBytes + Self.counters(["active_file", "slab_reclaimable"], in: memory)
+    usage.memoryKills = Int(Self.counters(["oom_kill"], in: read("\(group)/memory.events")))
     let disks = lines("\(group)/io.stat")
     (usage.diskReadBytes, usage.diskWrittenBytes) = (
       Self.sum(after: "rbytes", in: disks), Self.sum(after: "wbytes", in: disks)
@@ -65,9 +67,11 @@ package struct UsageReader: Sendable {
     var usage = ResourceUsage()
     usage.cpuSeconds = Double(nanoseconds) / 1e9
     usage.memoryBytes = number(path("memory.usage_in_bytes")) ?? 0
-    usage.throttledSeconds = Double(counters(["throttled_time"], in: path("cpu.stat"))) / 1e9
-    usage.cacheBytes = counters(["total_active_file", "total_inactive_file"], in: path("memory.stat"))
-    usage.memoryKills = Int(counters(["oom_kill"], in: path("memory.oom_control")))
+    usage.throttledSeconds = Double(Self.counters(["throttled_time"], in: read(path("cpu.stat")))) / 1e9
+    let memory = read(path("memory.stat"))
+    usage.inactiveFileBytes = Self.counters(["total_inactive_file"], in: memory)
+    usage.cacheBytes = usage.inactiveFileBytes + Self.counters(["total_active_file"], in: memory)
+    usage.memoryKills = Int(Self.counters(["oom_kill"], in: read(path("memory.oom_control"))))
     // Without a limit, the file holds the largest multiple of the page size.
     usage.memoryLimitBytes = number(path("memory.limit_in_bytes")).flatMap { $0 < 1 << 62 ? $0 : nil } ?? 0
     let disks = lines(path("blkio.throttle.io_service_bytes_recursive"))
@@ -85,8 +89,8 @@ package struct UsageReader: Sendable {
   }
 
   /// Sums the counters `names` in a file of `name number` rows. Parses bytes, to avoid making a `String` per row.
-  private func counters(_ names: [String], in path: String) -> Int64 {
-    Array(read(path).utf8).split(separator: UInt8(ascii: "\n")).reduce(0) { sum, row in
+  private static func counters(_ names: [String], in text: String) -> Int64 {
+    Array(text.utf8).split(separator: UInt8(ascii: "\n")).reduce(0) { sum, row in
       let name = row.prefix { $0 != UInt8(ascii: " ") }
       guard names.contains(where: { $0.utf8.elementsEqual(name) }) else { return sum }
       return sum &+ (Int64(String(decoding: row.dropFirst(name.count + 1), as: UTF8.self)) ?? 0)

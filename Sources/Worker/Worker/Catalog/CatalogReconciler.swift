@@ -97,8 +97,9 @@ package actor CatalogReconciler: NodeReconciler {
 
   private nonisolated func server(readsLogs: Bool) -> DockerServer {
     var server = DockerServer(routes, logger: logger, now: now) { await self.current(isLocal: readsLogs) }
-    server.onRefusal = { [warnings] request, pid in
+    server.onRefusal = { [warnings] request, isWrite, pid in
       for task in Containers.cgroupNames(ofProcess: pid).compactMap(TaskContainer.task(ofContainer:)) {
+        if isWrite { warnings.add(TaskStatus.refusedWriteWarning, to: task) }
         warnings.add("the read-only Docker API refused \(request)", to: task)
       }
     }

@@ -23,6 +23,7 @@ struct LocalContainers {
     var task = Self.shown(container.task, as: .running)
     task.status.attempt = container.attempt
     task.status.since = time
+    task.status.lastExit = stopped[task.id]?.status.lastExit ?? task.status.lastExit
     running[container.id] = task
     changes += 1
   }
@@ -42,16 +43,37 @@ struct LocalContainers {
     let version = cluster.version + changes
     if let cached, cached.version == version { return cached }
     let others = cluster.records.values.filter { if case .task = $0 { false } else { true } }
-    var catalog = Catalog(others + (Array(assigned.values) + stopped.values + running.values).map(CatalogRecord.task))
+    let own = (Array(assigned.values) + stopped.values + running.values).map { completed($0, from: cluster) }
+    var catalog = Catalog(others + own.map(CatalogRecord.task))
     catalog.version = version
     cached = catalog
     return catalog
+  }
+
+  /// Adds what the task's supervisor has reported: the health of a container that runs, and whether one that has ended
+  /// will be restarted.
+  private func completed(_ local: ClusterTask, from cluster: Catalog) -> ClusterTask {
+    var task = local
+    task.desiredState = assigned[task.id]?.desiredState ?? task.desiredState
+    guard let reported = cluster.task(task.id), reported.status.attempt >= task.status.attempt else { return task }
+    task.address = reported.address ?? task.address
+    task.status.imageDigest = reported.status.imageDigest
+    task.status.exposedPorts = reported.status.exposedPorts
+    if task.status.state == .running {
+      if reported.status.attempt == task.status.attempt { task.status.health = reported.status.health }
+    } else if ![.starting, .running, .stopping].contains(reported.status.state) {
+      task.status.state = reported.status.state
+      task.status.isStopped = reported.status.isStopped
+      task.status.lastExit = task.status.lastExit ?? reported.status.lastExit
+    }
+    return task
   }
 
   /// Returns the task with its state set to `state`, and with only the fields that the Docker API may expose.
   private static func shown(_ task: ClusterTask, as state: TaskState) -> ClusterTask {
     var copy = CatalogRecord.shown(task)
     copy.status.state = state
+    copy.status.health = nil
     return copy
   }
 }

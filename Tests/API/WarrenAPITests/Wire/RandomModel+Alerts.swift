@@ -35,6 +35,7 @@ extension RandomModel {
     value.disks = list { $0.diskFault() }
     value.isMeshDown = bool()
     value.failedHelpers = texts()
+    value.unfinishedTakeovers = texts()
     value.isFirewallClosed = bool()
     value.dockerCopies = texts()
     value.certificateExpiresAt = optional { $0.time() }

@@ -78,8 +78,10 @@ check "serves a container's output" equal "$(docker_in shipper logs "${web:0:12}
 check "and its errors apart" equal "$(docker_in shipper logs "$web" 2>&1 >/dev/null)" oops
 check "with times" grep -E '^[0-9T:-]{19}\.[0-9]{9}Z hello$' <(docker_in shipper logs -t --since 1h "$web")
 check "and an end" equal "$(docker_in shipper logs --until 1h "$web" 2>&1)" ""
-check "serves statistics" grep -E '^shop_web\.1\.[a-z0-9]+ [0-9.]+% [1-9][0-9.]*[KM]iB / .* 1$' \
+check "serves statistics" grep -E '^shop-web-1 [0-9.]+% [1-9][0-9.]*[KM]iB / .* 1$' \
   <(docker_in shipper stats --no-stream --format '{{.Name}} {{.CPUPerc}} {{.MemUsage}} {{.PIDs}}')
+check "lists as Docker does" grep -E '^[0-9a-f]{12} Up [0-9A-Z].* (second|minute)s?$' \
+  <(docker_in shipper ps -f name=shop-web-1 --format '{{.ID}} {{.Status}}')
 check "refuses both without the key" refuses 1 docker_logs docker_in proxy logs "$web"
 docker_in shipper logs -f "$web" >"$log/followed" 2>&1 &
 follower=$!

@@ -49,6 +49,7 @@ on h1 sh -c 'for file in $(find /sys/fs/cgroup -path "*/$0/cgroup.procs"); do ec
   exec curl -sS -X POST --unix-socket "/proc/$1/root/var/run/docker.sock" http://docker/v1.44/images/create' \
   "$(running db_app '.[0].status.containerId')" "$(running db_app '.[0].status.pid')" >/dev/null
 check "the task names it" eventually 10 says 'refused POST /images/create' api service ps db_app
+check "and a condition" eventually 10 refuses 1 docker-write-refused api status -o json
 check "and so does an event" says 'refused POST /images/create' api events -o json
 
 echo "  -- the container's files"

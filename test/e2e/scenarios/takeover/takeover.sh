@@ -83,3 +83,6 @@ check "so the way back asks" refuses 1 'shop/files has changed since the switch'
 dock create --name later notes:1 sleep 3600 >/dev/null
 check "a takeover finds a loaded image that nothing uses" says 'the cluster has another notes:1' takeover later
 check "and leaves that image under its tag" equal "$(digest)" "$before"
+dock rm -f reader blog-app-1 notes >/dev/null
+dock create --name spare notes:1 sleep 3600 >/dev/null
+check "--all ends with what still needs Docker" says 'spare is stopped, and only Docker has it' takeover --all --dry-run
