@@ -24,7 +24,7 @@ let releaseLinking = [
   "-Xlinker", "--wrap=hypot", "-Xlinker", "--wrap=hypotf",
   "-Xlinker", "--wrap=_ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE",
 ]
-let packaging = ["control", "postinst", "postrm", "prerm", "warren.service"]
+let packaging = ["control", "postinst", "postrm", "prerm", "warren.service", "follow.service", "follow.timer"]
 let dashboardAssets = [
   "index.html", "icon.svg", "style.css", "actions.js", "app.js", "charts.js", "dom.js", "lists.js", "login.js",
   "logs.js", "network.js", "overview.js", "problems.js", "server.js", "services.js", "stacks.js", "state.js",
@@ -343,8 +343,8 @@ let package = Package(
     library(
       "Client/Deploying",
       [
-        "ChildProcess", "ClientKit", "ClusterModel", "CommandKit", "Manifests", "OCI", "RegistryHosts", "WarrenAPI",
-        "WarrenProto", .crypto, .grpc, .nioConcurrency, .protobuf, .subprocess, .toml,
+        "ChildProcess", "ClientKit", "ClusterModel", "CommandKit", "Manifests", "OCI", "ProgramSupport",
+        "RegistryHosts", "WarrenAPI", "WarrenProto", .crypto, .grpc, .nioConcurrency, .protobuf, .subprocess, .toml,
       ],
       small),
     library(
@@ -354,6 +354,13 @@ let package = Package(
         .grpc, .protobuf,
       ],
       small, resources: packaging.map { .embedInCode("Packaging/\($0)") }),
+    library(
+      "Client/Following",
+      [
+        "ChildProcess", "ClientKit", "CLinux", "ClusterModel", "CommandKit", "Deploying", "Manifests", "ProgramSupport",
+        "WarrenAPI", "WarrenProto", .grpc, .protobuf,
+      ],
+      small),
     library(
       "Client/Takeover",
       [
@@ -374,8 +381,8 @@ let package = Package(
       "Client/ClientCommands",
       [
         "ClientKit", "ClusterModel", "ClusterSecurity", "CommandKit", "Dashboard", "Deploying", "DockerCommands",
-        "HTTPServing", "Listeners", "Machines", "Manifests", "ProgramSupport", "Takeover", "WarrenAPI", "WarrenProto",
-        .argumentParser, .crypto, .grpc, .hummingbird, .logging, .protobuf,
+        "Following", "HTTPServing", "Listeners", "Machines", "Manifests", "ProgramSupport", "Takeover", "WarrenAPI",
+        "WarrenProto", .argumentParser, .crypto, .grpc, .hummingbird, .logging, .protobuf,
       ],
       small),
 
@@ -520,9 +527,9 @@ let package = Package(
     tests(
       "Client/ClientTests",
       [
-        "ClientKit", "ClusterModel", "CommandKit", "Deploying", "DockerCommands", "FileCopy", "ImageArchives",
-        "Machines", "Manifests", "ManifestTestKit", "OCI", "ProgramSupport", "RegistryHosts", "Takeover", "WarrenAPI",
-        "WarrenProto", .argumentParser, .nioConcurrency, .protobuf,
+        "ClientKit", "ClusterModel", "CommandKit", "Deploying", "DockerCommands", "FileCopy", "Following",
+        "ImageArchives", "Machines", "Manifests", "ManifestTestKit", "OCI", "ProgramSupport", "RegistryHosts",
+        "Takeover", "WarrenAPI", "WarrenProto", .argumentParser, .nioConcurrency, .protobuf,
       ]),
     tests("Worker/DockerAPITests", ["DockerAPI", "ClusterModel"]),
     tests("Worker/ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),

@@ -24,6 +24,7 @@ nav:
       - guides/updates.md
       - guides/new-images.md
       - guides/rollbacks.md
+      - guides/git.md
       - guides/ci.md
       - guides/apply.md
       - guides/https.md

@@ -54,6 +54,7 @@ for purpose in "$@"; do
       need protoc protobuf-compiler
       need_file '/usr/include/google/protobuf/timestamp.proto' libprotobuf-dev
       need jq jq
+      need git git
       need openssl openssl
       need ping iputils-ping
       need mmdebstrap mmdebstrap
@@ -152,6 +153,7 @@ for purpose in "$@"; do
       need wg wireguard-tools
       need valgrind valgrind
       need jq jq
+      need git git
       need openssl openssl
       ;;
     *)

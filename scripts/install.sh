@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# install.sh PREFIX [DESTDIR]: installs bin/warren with its completions, man page, group and systemd unit. Without DESTDIR it also
+# install.sh PREFIX [DESTDIR]: installs bin/warren with its completions, man page, group and systemd units. Without DESTDIR it also
 # installs the packages that a node lacks.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -7,7 +7,7 @@ prefix=$1 root=${2:-}
 [ -x bin/warren ] || make --no-print-directory build
 [ -n "$root" ] || scripts/dependencies.sh node
 
-scripts/stage.sh bin/warren "$prefix" "$root" | install -D -m 0644 /dev/stdin "$root/etc/systemd/system/warren.service"
+scripts/stage.sh bin/warren "$prefix" "$root" /etc/systemd/system
 if [ -z "$root" ]; then
   getent group warren >/dev/null || groupadd --system warren
   [ ! -d /run/systemd/system ] || systemctl daemon-reload

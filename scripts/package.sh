@@ -23,7 +23,7 @@ mkdir -p "$out"
 deb=warren_${version}_$architecture.deb tarball=warren_${version}_linux_$architecture.tar.gz
 
 root=$work/deb
-scripts/stage.sh "$binary" /usr "$root" | install -D -m 0644 /dev/stdin "$root/lib/systemd/system/warren.service"
+scripts/stage.sh "$binary" /usr "$root" /lib/systemd/system
 gzip -9n "$root/usr/share/man/man1/warren.1"
 install -D -m 0644 packaging/debian/copyright "$root/usr/share/doc/warren/copyright"
 install -D -m 0644 packaging/debian/lintian-overrides "$root/usr/share/lintian/overrides/warren"
@@ -38,7 +38,7 @@ sed "s|@VERSION@|$version|; s|@ARCHITECTURE@|$architecture|; s|@MAINTAINER@|$mai
 dpkg-deb --root-owner-group -Zgzip --build "$root" "$out/$deb" >/dev/null
 
 root=$work/tar
-scripts/stage.sh "$binary" /usr/local "$root" | install -D -m 0644 /dev/stdin "$root/usr/local/lib/systemd/system/warren.service"
+scripts/stage.sh "$binary" /usr/local "$root" /usr/local/lib/systemd/system
 install -D -m 0644 LICENSE "$root/usr/local/share/doc/warren/LICENSE"
 # Without directories, whose owners and modes on the machine must stay as they are.
 (cd "$root/usr/local" && find bin lib share -type f | sort | tar --owner=0 --group=0 --mtime="@$SOURCE_DATE_EPOCH" -czf "$out/$tarball" -T -)

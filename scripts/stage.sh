@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# stage.sh BINARY PREFIX ROOT: writes the binary, its completions, its man page, the examples and the group under
-# ROOT/PREFIX, and prints the unit. RUNNABLE runs a binary of another architecture.
+# stage.sh BINARY PREFIX ROOT UNITS: writes the binary, its completions, its man page, the examples and the group under
+# ROOT/PREFIX, and systemd's units into ROOT/UNITS. RUNNABLE runs a binary of another architecture.
 set -euo pipefail
-binary=$1 prefix=$2 tree=$3$2
+binary=$1 prefix=$2 tree=$3$2 units=$3$4
 runnable=${RUNNABLE:-$binary}
 source_root=$(dirname "$0")/..
 
@@ -26,4 +26,6 @@ install -m 0755 -t "$tree/share/warren/$replica" "$source_root/$replica/start.sh
 guestbook=examples/guestbook
 install -D -m 0644 -t "$tree/share/warren/$guestbook" "$source_root/$guestbook"/{compose.yaml,Dockerfile,schema.sql}
 install -m 0755 -t "$tree/share/warren/$guestbook" "$source_root/$guestbook/index.cgi"
-sed "s|@PREFIX@|$prefix|g" "$source_root/packaging/warren.service"
+for unit in warren.service warren-follow@.{service,timer}; do
+  sed "s|@PREFIX@|$prefix|g" "$source_root/packaging/$unit" | install -D -m 0644 /dev/stdin "$units/$unit"
+done

@@ -15,7 +15,7 @@ packages=(
   # What a Debian server has.
   systemd-sysv systemd-resolved libpam-systemd udev dbus kmod zstd apparmor openssh-server
   # Used by the checks.
-  curl jq procps
+  curl git jq procps
 )
 docker=(docker.io docker-cli docker-compose docker-buildx)
 kernel=linux-image-cloud-amd64

@@ -21,8 +21,8 @@ fi
 # The steps of on_node share the node that "install" makes. Each of on_fresh_disk starts from the base disk.
 case $system in
   debian-12)
-    on_node="install limits apparmor signals restart reboot power-cut volumes fence second-node firewall package"
-    on_node+=" ssh-cluster"
+    on_node="install limits apparmor signals restart reboot power-cut volumes fence follow second-node firewall"
+    on_node+=" package ssh-cluster"
     on_fresh_disk="tutorial cgroup-v2"
     ;;
   debian-12-minimal)

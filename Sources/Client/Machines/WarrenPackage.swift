@@ -102,6 +102,8 @@ package struct WarrenPackage: Equatable, Sendable {
       ("DEBIAN/control", "644", PackageResources.control), ("DEBIAN/postinst", "755", PackageResources.postinst),
       ("DEBIAN/prerm", "755", PackageResources.prerm), ("DEBIAN/postrm", "755", PackageResources.postrm),
       ("lib/systemd/system/warren.service", "644", PackageResources.warren_service),
+      ("lib/systemd/system/warren-follow@.service", "644", PackageResources.follow_service),
+      ("lib/systemd/system/warren-follow@.timer", "644", PackageResources.follow_timer),
     ]
     let writes = files.map { path, mode, bytes in
       let text = values.reduce(String(decoding: bytes, as: UTF8.self)) { $0.replacing($1.key, with: $1.value) }

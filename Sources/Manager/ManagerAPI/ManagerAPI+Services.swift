@@ -107,6 +107,7 @@ extension ManagerAPI {
       try transaction.put(service)
       try transaction.remember("ChangeRollout", requestID: request.requestID, object: service.id.rawValue)
       guard isRollback else { return (service, []) }
+      try StackSources.noteRollback(ofStack: service.spec.stack, in: &transaction)
       let data = try dataPlan(survey).apply(toRollbackOf: service, in: &transaction)
       return (service, data + (try IngressRules.claimHosts(of: [service.id], in: &transaction)))
     }

@@ -13,7 +13,8 @@ extension ManagerAPI {
   package func applyServices(
     request: Warren_V1_ApplyServicesRequest, context: ServerContext
   ) async throws -> Warren_V1_ApplyServicesResponse {
-    let deploy = try Deploy(request, newID: ServiceID.random)
+    var deploy = try Deploy(request, newID: ServiceID.random)
+    deploy.isByAdministrator = AuthorizedCall.current?.deployer == nil
     if request.dryRun { return try await preview(deploy) }
     let outcome: Committed
     do {

@@ -100,6 +100,9 @@ struct RPCPolicy: Sendable {
     "ServiceLogs": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
 
     "GetStack": RPCPolicy(.admins, .viewers, .deployers, .browsers),
+    "ListStacks": RPCPolicy(.admins, .viewers, .deployers),
+    // Not in the audit log, which a timer would fill. The deploys of a pass are in it.
+    "FollowCheckout": RPCPolicy(.admins),
     "GetStackFiles": RPCPolicy(.admins, .acts("stack export")),
     "RollBackStack": RPCPolicy(.admins, .forwardedToLeader, .deployers, .browsers, .changes("stack rollback")),
     "CheckImages": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),

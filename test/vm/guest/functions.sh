@@ -56,6 +56,42 @@ deploy_stack() {
 }
 shop_runs_on() { equal "$(warren service ps shop_web -o json | jq -r '[.[] | select(.status.state == "TASK_STATE_RUNNING").nodeId] | sort | join(" ")')" "$1"; }
 
+as_owner() { runuser -u owner -- env -C /home/owner "$@"; }
+# push_version VERSION
+push_version() {
+  as_owner tee origin/compose.yaml <<<"services: {web: {image: 'web:demo', stop_grace_period: 0s, environment: [V=$1]}}"
+  as_owner git -C origin add compose.yaml
+  as_owner git -C origin -c user.name=test -c user.email=test@example.com commit -m "Version $1"
+}
+deploy_from_checkout() {
+  useradd --create-home --groups warren owner
+  as_owner git init origin
+  push_version 1
+  as_owner git clone origin 'my apps'
+  as_owner warren stack deploy -c 'my apps/compose.yaml' followed --timeout 5m
+}
+timer_needs_administrator() {
+  gpasswd --delete owner warren
+  refuses 1 'usermod -aG warren owner' warren stack follow '/home/owner/my apps' --enable
+  usermod -aG warren owner
+}
+runs_followed_version() { equal "$(warren service exec followed_web -- printenv V </dev/null)" "$1"; }
+timer_deploys_push() {
+  push_version 2
+  warren stack follow '/home/owner/my apps' --enable --every 1m --wrap 'env "A=100%" "B=$HOME"'
+  eventually runs_followed_version 2
+  eventually says 'Stack deployed: followed' journalctl -u 'warren-follow@*' -o cat
+  says 'owner@' warren stack history followed
+  equal "$(find '/home/owner/my apps' ! -user owner)" ''
+  says 'OnUnitInactiveUSec=1min' systemctl show 'warren-follow@*.timer' -p TimersMonotonic
+}
+disable_timer() {
+  warren stack follow '/home/owner/my apps' --disable
+  lacks warren-follow systemctl list-timers --all
+  equal "$(find /etc/systemd/system -name 'warren-follow*')" ''
+  warren stack delete followed --timeout 5m
+}
+
 journal_is_clean() {
   journalctl -u warren -o cat -p info..info | grep '^info daemon.ready'
   equal "$(journalctl -u warren -o cat | grep -cE '^[0-9]{4}-[0-9]{2}-')" 0

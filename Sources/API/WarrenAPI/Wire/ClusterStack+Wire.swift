@@ -18,6 +18,7 @@ extension ClusterStack {
     imageChecks = wire.imageChecks.map(ImageCheck.init(wire:))
     downServices = wire.downServices.map(DownService.init(wire:))
     downDeploy = wire.downDeploy
+    if wire.hasSource { source = StackSource(wire: wire.source) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -37,6 +38,7 @@ extension ClusterStack {
       $0.imageChecks = imageChecks.map(\.wire)
       $0.downServices = downServices.map(\.wire)
       $0.downDeploy = downDeploy
+      if let source { $0.source = source.wire }
       $0.restore(unknown)
     }
   }

@@ -91,6 +91,7 @@ extension StackUpdate {
     fault = wire.fault
     serving = wire.serving
     uncopied = wire.noCopy
+    hadOutage = wire.hadOutage
     lastLines = wire.lastLines
     if wire.hasBackupTime { backupTime = Timestamp(wire: wire.backupTime) }
     if wire.hasStartTime { startTime = Duration(wire: wire.startTime) }
@@ -108,6 +109,7 @@ extension StackUpdate {
       $0.fault = fault
       $0.serving = serving
       $0.noCopy = uncopied
+      $0.hadOutage = hadOutage
       $0.lastLines = lastLines
       if let backupTime { $0.backupTime = backupTime.wire }
       if let startTime { $0.startTime = startTime.wire }

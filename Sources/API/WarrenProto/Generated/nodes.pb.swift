@@ -536,6 +536,12 @@ package nonisolated struct Warren_V1_Node: @unchecked Sendable {
   /// Clears the value of `downAt`. Subsequent reads from it will return its default value.
   package mutating func clearDownAt() {_uniqueStorage()._downAt = nil}
 
+  /// Sorted by checkout. Needs feature level 14.
+  package var followers: [Warren_V1_Follower] {
+    get {_storage._followers}
+    set {_uniqueStorage()._followers = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1316,7 +1322,7 @@ nonisolated extension Warren_V1_AddressState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Node"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{3}image_support\0\u{3}reboot_deadline\0\u{3}down_at\0\u{2}\u{8}faults\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{3}image_support\0\u{3}reboot_deadline\0\u{3}down_at\0\u{1}followers\0\u{2}\u{7}faults\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1349,6 +1355,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _imageSupport: Dictionary<String,Bool> = [:]
     var _rebootDeadline: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _downAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _followers: [Warren_V1_Follower] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1389,6 +1396,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _imageSupport = source._imageSupport
       _rebootDeadline = source._rebootDeadline
       _downAt = source._downAt
+      _followers = source._followers
     }
   }
 
@@ -1436,6 +1444,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 30: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufBool>.self, value: &_storage._imageSupport) }()
         case 31: try { try decoder.decodeSingularMessageField(value: &_storage._rebootDeadline) }()
         case 32: try { try decoder.decodeSingularMessageField(value: &_storage._downAt) }()
+        case 33: try { try decoder.decodeRepeatedMessageField(value: &_storage._followers) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._faults) }()
         default: break
         }
@@ -1536,6 +1545,9 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._downAt {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 32)
       } }()
+      if !_storage._followers.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._followers, fieldNumber: 33)
+      }
       try { if let v = _storage._faults {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
@@ -1578,6 +1590,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._imageSupport != rhs_storage._imageSupport {return false}
         if _storage._rebootDeadline != rhs_storage._rebootDeadline {return false}
         if _storage._downAt != rhs_storage._downAt {return false}
+        if _storage._followers != rhs_storage._followers {return false}
         return true
       }
       if !storagesAreEqual {return false}

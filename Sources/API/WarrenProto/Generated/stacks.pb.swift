@@ -179,6 +179,15 @@ package nonisolated struct Warren_V1_Stack: @unchecked Sendable {
     set {_uniqueStorage()._dataPlaces = newValue}
   }
 
+  package var source: Warren_V1_StackSource {
+    get {_storage._source ?? Warren_V1_StackSource()}
+    set {_uniqueStorage()._source = newValue}
+  }
+  /// Returns true if `source` has been explicitly set.
+  package var hasSource: Bool {_storage._source != nil}
+  /// Clears the value of `source`. Subsequent reads from it will return its default value.
+  package mutating func clearSource() {_uniqueStorage()._source = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -559,6 +568,22 @@ package nonisolated struct Warren_V1_DeployIntent: @unchecked Sendable {
   package var commit: String {
     get {_storage._commit}
     set {_uniqueStorage()._commit = newValue}
+  }
+
+  /// Stored if an administrator deploys all services on a node, and all managers have feature level 14.
+  package var source: Warren_V1_StackSource {
+    get {_storage._source ?? Warren_V1_StackSource()}
+    set {_uniqueStorage()._source = newValue}
+  }
+  /// Returns true if `source` has been explicitly set.
+  package var hasSource: Bool {_storage._source != nil}
+  /// Clears the value of `source`. Subsequent reads from it will return its default value.
+  package mutating func clearSource() {_uniqueStorage()._source = nil}
+
+  /// the deploy is one of "stack follow", and is refused while the stack is held
+  package var follows: Bool {
+    get {_storage._follows}
+    set {_uniqueStorage()._follows = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1273,7 +1298,7 @@ nonisolated extension Warren_V1_ServiceEffect: SwiftProtobuf._ProtoNameProviding
 
 nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Stack"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0\u{3}failed_deploys\0\u{1}disowned\0\u{3}sealed_files\0\u{3}files_deploy\0\u{3}image_checks\0\u{3}down_services\0\u{3}down_deploy\0\u{3}data_places\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0\u{3}failed_deploys\0\u{1}disowned\0\u{3}sealed_files\0\u{3}files_deploy\0\u{3}image_checks\0\u{3}down_services\0\u{3}down_deploy\0\u{3}data_places\0\u{1}source\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1291,6 +1316,7 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _downServices: [Warren_V1_DownService] = []
     var _downDeploy: UInt64 = 0
     var _dataPlaces: Dictionary<String,String> = [:]
+    var _source: Warren_V1_StackSource? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1316,6 +1342,7 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _downServices = source._downServices
       _downDeploy = source._downDeploy
       _dataPlaces = source._dataPlaces
+      _source = source._source
     }
   }
 
@@ -1349,6 +1376,7 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 13: try { try decoder.decodeRepeatedMessageField(value: &_storage._downServices) }()
         case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._downDeploy) }()
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._dataPlaces) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._source) }()
         default: break
         }
       }
@@ -1406,6 +1434,9 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if !_storage._dataPlaces.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._dataPlaces, fieldNumber: 15)
       }
+      try { if let v = _storage._source {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1430,6 +1461,7 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._downServices != rhs_storage._downServices {return false}
         if _storage._downDeploy != rhs_storage._downDeploy {return false}
         if _storage._dataPlaces != rhs_storage._dataPlaces {return false}
+        if _storage._source != rhs_storage._source {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1973,7 +2005,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeployIntent"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0\u{1}commit\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0\u{1}commit\0\u{1}source\0\u{1}follows\0")
 
   fileprivate class _StorageClass {
     var _services: [Warren_V1_ServiceChange] = []
@@ -1983,6 +2015,8 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
     var _builds: Bool = false
     var _files: Warren_V1_ProjectFiles? = nil
     var _commit: String = String()
+    var _source: Warren_V1_StackSource? = nil
+    var _follows: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2000,6 +2034,8 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
       _builds = source._builds
       _files = source._files
       _commit = source._commit
+      _source = source._source
+      _follows = source._follows
     }
   }
 
@@ -2025,6 +2061,8 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
         case 5: try { try decoder.decodeSingularBoolField(value: &_storage._builds) }()
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._files) }()
         case 7: try { try decoder.decodeSingularStringField(value: &_storage._commit) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._source) }()
+        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._follows) }()
         default: break
         }
       }
@@ -2058,6 +2096,12 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
       if !_storage._commit.isEmpty {
         try visitor.visitSingularStringField(value: _storage._commit, fieldNumber: 7)
       }
+      try { if let v = _storage._source {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      if _storage._follows != false {
+        try visitor.visitSingularBoolField(value: _storage._follows, fieldNumber: 9)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2074,6 +2118,8 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
         if _storage._builds != rhs_storage._builds {return false}
         if _storage._files != rhs_storage._files {return false}
         if _storage._commit != rhs_storage._commit {return false}
+        if _storage._source != rhs_storage._source {return false}
+        if _storage._follows != rhs_storage._follows {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -370,66 +370,107 @@ package nonisolated struct Warren_V1_CheckImagesResponse: Sendable {
   package init() {}
 }
 
-package nonisolated struct Warren_V1_StackUpdate: Sendable {
+package nonisolated struct Warren_V1_StackUpdate: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var source: Warren_V1_UpdateSource = .unspecified
+  package var source: Warren_V1_UpdateSource {
+    get {_storage._source}
+    set {_uniqueStorage()._source = newValue}
+  }
 
-  package var stage: Warren_V1_UpdateStage = .unspecified
+  package var stage: Warren_V1_UpdateStage {
+    get {_storage._stage}
+    set {_uniqueStorage()._stage = newValue}
+  }
 
   /// empty = all
-  package var services: [String] = []
+  package var services: [String] {
+    get {_storage._services}
+    set {_uniqueStorage()._services = newValue}
+  }
 
-  package var noRehearsal: Bool = false
+  package var noRehearsal: Bool {
+    get {_storage._noRehearsal}
+    set {_uniqueStorage()._noRehearsal = newValue}
+  }
 
   /// as in AuditRecord
-  package var caller: String = String()
+  package var caller: String {
+    get {_storage._caller}
+    set {_uniqueStorage()._caller = newValue}
+  }
 
-  package var changes: [Warren_V1_ImageChange] = []
+  package var changes: [Warren_V1_ImageChange] {
+    get {_storage._changes}
+    set {_uniqueStorage()._changes = newValue}
+  }
 
-  package var backupDestination: String = String()
+  package var backupDestination: String {
+    get {_storage._backupDestination}
+    set {_uniqueStorage()._backupDestination = newValue}
+  }
 
   package var backupTime: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_backupTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_backupTime = newValue}
+    get {_storage._backupTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._backupTime = newValue}
   }
   /// Returns true if `backupTime` has been explicitly set.
-  package var hasBackupTime: Bool {self._backupTime != nil}
+  package var hasBackupTime: Bool {_storage._backupTime != nil}
   /// Clears the value of `backupTime`. Subsequent reads from it will return its default value.
-  package mutating func clearBackupTime() {self._backupTime = nil}
+  package mutating func clearBackupTime() {_uniqueStorage()._backupTime = nil}
 
-  package var previousDeploy: UInt64 = 0
+  package var previousDeploy: UInt64 {
+    get {_storage._previousDeploy}
+    set {_uniqueStorage()._previousDeploy = newValue}
+  }
 
   /// how a new container failed; it quotes no output
-  package var fault: String = String()
+  package var fault: String {
+    get {_storage._fault}
+    set {_uniqueStorage()._fault = newValue}
+  }
 
   /// of that container, or of its check
-  package var lastLines: [String] = []
+  package var lastLines: [String] {
+    get {_storage._lastLines}
+    set {_uniqueStorage()._lastLines = newValue}
+  }
 
   /// the services that were up before the deploy, and have to be afterwards
-  package var serving: [String] = []
+  package var serving: [String] {
+    get {_storage._serving}
+    set {_uniqueStorage()._serving = newValue}
+  }
 
   /// as in StartUpdateRequest
-  package var noCopy: [String] = []
+  package var noCopy: [String] {
+    get {_storage._noCopy}
+    set {_uniqueStorage()._noCopy = newValue}
+  }
+
+  /// a registry, a backup destination or the leader failed before the deploy
+  package var hadOutage: Bool {
+    get {_storage._hadOutage}
+    set {_uniqueStorage()._hadOutage = newValue}
+  }
 
   /// that the copy needed in the rehearsal
   package var startTime: SwiftProtobuf.Google_Protobuf_Duration {
-    get {_startTime ?? SwiftProtobuf.Google_Protobuf_Duration()}
-    set {_startTime = newValue}
+    get {_storage._startTime ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._startTime = newValue}
   }
   /// Returns true if `startTime` has been explicitly set.
-  package var hasStartTime: Bool {self._startTime != nil}
+  package var hasStartTime: Bool {_storage._startTime != nil}
   /// Clears the value of `startTime`. Subsequent reads from it will return its default value.
-  package mutating func clearStartTime() {self._startTime = nil}
+  package mutating func clearStartTime() {_uniqueStorage()._startTime = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _backupTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
-  fileprivate var _startTime: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_ImageChange: Sendable {
@@ -789,98 +830,167 @@ nonisolated extension Warren_V1_CheckImagesResponse: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_StackUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackUpdate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}stage\0\u{1}services\0\u{3}no_rehearsal\0\u{1}caller\0\u{1}changes\0\u{3}backup_destination\0\u{3}backup_time\0\u{3}previous_deploy\0\u{1}fault\0\u{3}last_lines\0\u{1}serving\0\u{3}no_copy\0\u{4}\u{7}start_time\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}stage\0\u{1}services\0\u{3}no_rehearsal\0\u{1}caller\0\u{1}changes\0\u{3}backup_destination\0\u{3}backup_time\0\u{3}previous_deploy\0\u{1}fault\0\u{3}last_lines\0\u{1}serving\0\u{3}no_copy\0\u{3}had_outage\0\u{4}\u{6}start_time\0")
+
+  fileprivate class _StorageClass {
+    var _source: Warren_V1_UpdateSource = .unspecified
+    var _stage: Warren_V1_UpdateStage = .unspecified
+    var _services: [String] = []
+    var _noRehearsal: Bool = false
+    var _caller: String = String()
+    var _changes: [Warren_V1_ImageChange] = []
+    var _backupDestination: String = String()
+    var _backupTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _previousDeploy: UInt64 = 0
+    var _fault: String = String()
+    var _lastLines: [String] = []
+    var _serving: [String] = []
+    var _noCopy: [String] = []
+    var _hadOutage: Bool = false
+    var _startTime: SwiftProtobuf.Google_Protobuf_Duration? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _source = source._source
+      _stage = source._stage
+      _services = source._services
+      _noRehearsal = source._noRehearsal
+      _caller = source._caller
+      _changes = source._changes
+      _backupDestination = source._backupDestination
+      _backupTime = source._backupTime
+      _previousDeploy = source._previousDeploy
+      _fault = source._fault
+      _lastLines = source._lastLines
+      _serving = source._serving
+      _noCopy = source._noCopy
+      _hadOutage = source._hadOutage
+      _startTime = source._startTime
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularEnumField(value: &self.source) }()
-      case 2: try { try decoder.decodeSingularEnumField(value: &self.stage) }()
-      case 3: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.noRehearsal) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.caller) }()
-      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.changes) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.backupDestination) }()
-      case 8: try { try decoder.decodeSingularMessageField(value: &self._backupTime) }()
-      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.previousDeploy) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.fault) }()
-      case 11: try { try decoder.decodeRepeatedStringField(value: &self.lastLines) }()
-      case 12: try { try decoder.decodeRepeatedStringField(value: &self.serving) }()
-      case 13: try { try decoder.decodeRepeatedStringField(value: &self.noCopy) }()
-      case 20: try { try decoder.decodeSingularMessageField(value: &self._startTime) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularEnumField(value: &_storage._source) }()
+        case 2: try { try decoder.decodeSingularEnumField(value: &_storage._stage) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._services) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._noRehearsal) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._caller) }()
+        case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._changes) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._backupDestination) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._backupTime) }()
+        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._previousDeploy) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._fault) }()
+        case 11: try { try decoder.decodeRepeatedStringField(value: &_storage._lastLines) }()
+        case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._serving) }()
+        case 13: try { try decoder.decodeRepeatedStringField(value: &_storage._noCopy) }()
+        case 14: try { try decoder.decodeSingularBoolField(value: &_storage._hadOutage) }()
+        case 20: try { try decoder.decodeSingularMessageField(value: &_storage._startTime) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.source != .unspecified {
-      try visitor.visitSingularEnumField(value: self.source, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._source != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._source, fieldNumber: 1)
+      }
+      if _storage._stage != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._stage, fieldNumber: 2)
+      }
+      if !_storage._services.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._services, fieldNumber: 3)
+      }
+      if _storage._noRehearsal != false {
+        try visitor.visitSingularBoolField(value: _storage._noRehearsal, fieldNumber: 4)
+      }
+      if !_storage._caller.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._caller, fieldNumber: 5)
+      }
+      if !_storage._changes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._changes, fieldNumber: 6)
+      }
+      if !_storage._backupDestination.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._backupDestination, fieldNumber: 7)
+      }
+      try { if let v = _storage._backupTime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      if _storage._previousDeploy != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._previousDeploy, fieldNumber: 9)
+      }
+      if !_storage._fault.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._fault, fieldNumber: 10)
+      }
+      if !_storage._lastLines.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._lastLines, fieldNumber: 11)
+      }
+      if !_storage._serving.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._serving, fieldNumber: 12)
+      }
+      if !_storage._noCopy.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._noCopy, fieldNumber: 13)
+      }
+      if _storage._hadOutage != false {
+        try visitor.visitSingularBoolField(value: _storage._hadOutage, fieldNumber: 14)
+      }
+      try { if let v = _storage._startTime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+      } }()
     }
-    if self.stage != .unspecified {
-      try visitor.visitSingularEnumField(value: self.stage, fieldNumber: 2)
-    }
-    if !self.services.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.services, fieldNumber: 3)
-    }
-    if self.noRehearsal != false {
-      try visitor.visitSingularBoolField(value: self.noRehearsal, fieldNumber: 4)
-    }
-    if !self.caller.isEmpty {
-      try visitor.visitSingularStringField(value: self.caller, fieldNumber: 5)
-    }
-    if !self.changes.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.changes, fieldNumber: 6)
-    }
-    if !self.backupDestination.isEmpty {
-      try visitor.visitSingularStringField(value: self.backupDestination, fieldNumber: 7)
-    }
-    try { if let v = self._backupTime {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-    } }()
-    if self.previousDeploy != 0 {
-      try visitor.visitSingularUInt64Field(value: self.previousDeploy, fieldNumber: 9)
-    }
-    if !self.fault.isEmpty {
-      try visitor.visitSingularStringField(value: self.fault, fieldNumber: 10)
-    }
-    if !self.lastLines.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.lastLines, fieldNumber: 11)
-    }
-    if !self.serving.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.serving, fieldNumber: 12)
-    }
-    if !self.noCopy.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.noCopy, fieldNumber: 13)
-    }
-    try { if let v = self._startTime {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StackUpdate, rhs: Warren_V1_StackUpdate) -> Bool {
-    if lhs.source != rhs.source {return false}
-    if lhs.stage != rhs.stage {return false}
-    if lhs.services != rhs.services {return false}
-    if lhs.noRehearsal != rhs.noRehearsal {return false}
-    if lhs.caller != rhs.caller {return false}
-    if lhs.changes != rhs.changes {return false}
-    if lhs.backupDestination != rhs.backupDestination {return false}
-    if lhs._backupTime != rhs._backupTime {return false}
-    if lhs.previousDeploy != rhs.previousDeploy {return false}
-    if lhs.fault != rhs.fault {return false}
-    if lhs.lastLines != rhs.lastLines {return false}
-    if lhs.serving != rhs.serving {return false}
-    if lhs.noCopy != rhs.noCopy {return false}
-    if lhs._startTime != rhs._startTime {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._source != rhs_storage._source {return false}
+        if _storage._stage != rhs_storage._stage {return false}
+        if _storage._services != rhs_storage._services {return false}
+        if _storage._noRehearsal != rhs_storage._noRehearsal {return false}
+        if _storage._caller != rhs_storage._caller {return false}
+        if _storage._changes != rhs_storage._changes {return false}
+        if _storage._backupDestination != rhs_storage._backupDestination {return false}
+        if _storage._backupTime != rhs_storage._backupTime {return false}
+        if _storage._previousDeploy != rhs_storage._previousDeploy {return false}
+        if _storage._fault != rhs_storage._fault {return false}
+        if _storage._lastLines != rhs_storage._lastLines {return false}
+        if _storage._serving != rhs_storage._serving {return false}
+        if _storage._noCopy != rhs_storage._noCopy {return false}
+        if _storage._hadOutage != rhs_storage._hadOutage {return false}
+        if _storage._startTime != rhs_storage._startTime {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

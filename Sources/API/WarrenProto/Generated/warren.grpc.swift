@@ -313,6 +313,32 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ListStacks" metadata.
+        package enum ListStacks: Sendable {
+            /// Request type for "ListStacks".
+            package typealias Input = Warren_V1_ListStacksRequest
+            /// Response type for "ListStacks".
+            package typealias Output = Warren_V1_ListStacksResponse
+            /// Descriptor for "ListStacks".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ListStacks",
+                type: .unary
+            )
+        }
+        /// Namespace for "FollowCheckout" metadata.
+        package enum FollowCheckout: Sendable {
+            /// Request type for "FollowCheckout".
+            package typealias Input = Warren_V1_FollowCheckoutRequest
+            /// Response type for "FollowCheckout".
+            package typealias Output = Warren_V1_FollowCheckoutResponse
+            /// Descriptor for "FollowCheckout".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "FollowCheckout",
+                type: .unary
+            )
+        }
         /// Namespace for "CheckImages" metadata.
         package enum CheckImages: Sendable {
             /// Request type for "CheckImages".
@@ -1572,6 +1598,8 @@ package enum Warren_V1_WarrenAPI: Sendable {
             GetStack.descriptor,
             GetStackFiles.descriptor,
             RollBackStack.descriptor,
+            ListStacks.descriptor,
+            FollowCheckout.descriptor,
             CheckImages.descriptor,
             StartUpdate.descriptor,
             DeleteStacks.descriptor,
@@ -2058,6 +2086,42 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_RollBackStackRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RollBackStackResponse>
+
+        /// Handle the "ListStacks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > These need feature level 14.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ListStacksRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ListStacksResponse` messages.
+        func listStacks(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ListStacksRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListStacksResponse>
+
+        /// Handle the "FollowCheckout" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records a checkout's timer, or what a pass of "stack follow" has found.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_FollowCheckoutRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_FollowCheckoutResponse` messages.
+        func followCheckout(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_FollowCheckoutRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_FollowCheckoutResponse>
 
         /// Handle the "CheckImages" method.
         ///
@@ -3954,6 +4018,42 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse>
 
+        /// Handle the "ListStacks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > These need feature level 14.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListStacksRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_ListStacksResponse` message.
+        func listStacks(
+            request: GRPCCore.ServerRequest<Warren_V1_ListStacksRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListStacksResponse>
+
+        /// Handle the "FollowCheckout" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records a checkout's timer, or what a pass of "stack follow" has found.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_FollowCheckoutRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_FollowCheckoutResponse` message.
+        func followCheckout(
+            request: GRPCCore.ServerRequest<Warren_V1_FollowCheckoutRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_FollowCheckoutResponse>
+
         /// Handle the "CheckImages" method.
         ///
         /// > Source IDL Documentation:
@@ -5849,6 +5949,42 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_RollBackStackResponse
 
+        /// Handle the "ListStacks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > These need feature level 14.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ListStacksRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_ListStacksResponse` to respond with.
+        func listStacks(
+            request: Warren_V1_ListStacksRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_ListStacksResponse
+
+        /// Handle the "FollowCheckout" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records a checkout's timer, or what a pass of "stack follow" has found.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_FollowCheckoutRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_FollowCheckoutResponse` to respond with.
+        func followCheckout(
+            request: Warren_V1_FollowCheckoutRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_FollowCheckoutResponse
+
         /// Handle the "CheckImages" method.
         ///
         /// > Source IDL Documentation:
@@ -7633,6 +7769,28 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ListStacks.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListStacksRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListStacksResponse>(),
+            handler: { request, context in
+                try await self.listStacks(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.FollowCheckout.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_FollowCheckoutRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_FollowCheckoutResponse>(),
+            handler: { request, context in
+                try await self.followCheckout(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.CheckImages.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CheckImagesRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CheckImagesResponse>(),
@@ -8908,6 +9066,28 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RollBackStackResponse> {
         let response = try await self.rollBackStack(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func listStacks(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ListStacksRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListStacksResponse> {
+        let response = try await self.listStacks(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func followCheckout(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_FollowCheckoutRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_FollowCheckoutResponse> {
+        let response = try await self.followCheckout(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -10239,6 +10419,32 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse> {
         return GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse>(
             message: try await self.rollBackStack(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func listStacks(
+        request: GRPCCore.ServerRequest<Warren_V1_ListStacksRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListStacksResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_ListStacksResponse>(
+            message: try await self.listStacks(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func followCheckout(
+        request: GRPCCore.ServerRequest<Warren_V1_FollowCheckoutRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_FollowCheckoutResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_FollowCheckoutResponse>(
+            message: try await self.followCheckout(
                 request: request.message,
                 context: context
             ),
@@ -12025,6 +12231,52 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RollBackStackResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RollBackStackResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListStacks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > These need feature level 14.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListStacksRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListStacksRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListStacksResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listStacks<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListStacksRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListStacksRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListStacksResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListStacksResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "FollowCheckout" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records a checkout's timer, or what a pass of "stack follow" has found.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_FollowCheckoutRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_FollowCheckoutRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_FollowCheckoutResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func followCheckout<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_FollowCheckoutRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_FollowCheckoutRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_FollowCheckoutResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_FollowCheckoutResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "CheckImages" method.
@@ -14746,6 +14998,74 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.RollBackStack.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListStacks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > These need feature level 14.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListStacksRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListStacksRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListStacksResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func listStacks<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListStacksRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListStacksRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListStacksResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListStacksResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ListStacks.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "FollowCheckout" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records a checkout's timer, or what a pass of "stack follow" has found.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_FollowCheckoutRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_FollowCheckoutRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_FollowCheckoutResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func followCheckout<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_FollowCheckoutRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_FollowCheckoutRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_FollowCheckoutResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_FollowCheckoutResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.FollowCheckout.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -18372,6 +18692,64 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "ListStacks" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > These need feature level 14.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ListStacksRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listStacks<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ListStacksRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListStacksResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listStacks(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListStacksRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListStacksResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "FollowCheckout" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Records a checkout's timer, or what a pass of "stack follow" has found.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_FollowCheckoutRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func followCheckout<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_FollowCheckoutRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_FollowCheckoutResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.followCheckout(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_FollowCheckoutRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_FollowCheckoutResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "CheckImages" method.
     ///
     /// > Source IDL Documentation:
@@ -21598,6 +21976,72 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.rollBackStack(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListStacks" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > These need feature level 14.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listStacks<Result>(
+        _ message: Warren_V1_ListStacksRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListStacksResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ListStacksRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listStacks(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "FollowCheckout" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Records a checkout's timer, or what a pass of "stack follow" has found.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func followCheckout<Result>(
+        _ message: Warren_V1_FollowCheckoutRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_FollowCheckoutResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_FollowCheckoutRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.followCheckout(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -7,13 +7,14 @@ import Takeover
 import WarrenAPI
 import WarrenProto
 
-/// The steps that `apply` and `stack deploy` share: check, build, deploy and print.
+/// The steps that `apply`, `stack deploy` and `stack follow` share: check, build, deploy and print.
 enum DeployRun {
+  /// - Parameter format: nil for text.
   static func run(
-    _ request: DeployRequest, waits: Bool, fromDocker: Bool = false, _ options: ClientSettings, _ format: OutputOptions
+    _ request: DeployRequest, waits: Bool, fromDocker: Bool = false, _ options: ClientSettings, _ format: OutputOptions?
   ) async throws {
     try request.check()
-    let isText = format.isText
+    let isText = format?.isText ?? true
     let stack = request.documents.stack
     try await options.withClient { client in
       if fromDocker, try await TakeoverRun.run(project: request, client, options, waitOptions: options) { return }
@@ -25,6 +26,7 @@ enum DeployRun {
         request.images = try await builder.build(request.documents.services, deployment.nodes)
       }
       func printData(of response: Warren_V1_ApplyServicesResponse) throws {
+        guard let format else { return }
         if stack != nil, format.output != .table {
           try format.print(response, id: "", text: "")
         } else if !isText {

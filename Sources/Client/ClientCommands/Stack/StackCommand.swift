@@ -8,6 +8,6 @@ struct StackCommand: AsyncParsableCommand {
     subcommands: [
       StackDeployCommand.self, StackList.self, StackInspect.self, StackServices.self, StackPs.self, StackLogs.self,
       StackConfig.self, StackExport.self, StackOutdated.self, StackUpdateCommand.self, StackHistory.self,
-      StackRollback.self, StackDelete.self,
+      StackRollback.self, StackFollow.self, StackDelete.self,
     ])
 }

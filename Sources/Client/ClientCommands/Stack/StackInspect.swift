@@ -23,6 +23,12 @@ struct StackInspect: AsyncParsableCommand {
     var text = "Name: \(TextTable.singleLine(stack.name))\n"
     if let deploy = stack.deploys.last { text += "Deploy: \(deploy)\n" }
     if stack.deleting { text += "State: being deleted\n" }
+    if stack.hasSource {
+      let source = stack.source
+      text += "Source: \(TextTable.singleLine(source.directory)) on node \(source.nodeID)\n"
+      text += "Last examined commit: \(source.hasFailure ? source.failure.commit : source.commit.orDash)\n"
+      if source.hasFailure { text += "Not deployed: \(TextTable.singleLine(source.failure.reason))\n" }
+    }
     text += section("Members", stack.members) + section("Borrowed", stack.borrowed)
     let places = stack.dataPlaces.sorted(on: \.key).map { "  " + TextTable.singleLine("\($0): \($1)") + "\n" }
     if !places.isEmpty { text += "Data:\n" + places.joined() }

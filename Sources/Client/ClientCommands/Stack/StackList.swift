@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClientKit
+import ClusterModel
 import CommandKit
 import SwiftProtobuf
 import WarrenAPI
@@ -14,32 +15,45 @@ struct StackList: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   private struct Row: ListDisplayable {
-    static let header = ["NAME", "SERVICES", "TASKS"]
+    static let header = ["NAME", "SERVICES", "TASKS", "COMMIT", "FOLLOW"]
     static let emptyText = "No stacks found"
     let identifier: String
     let services: [Warren_V1_Service]
+    let summary: Warren_V1_StackSummary
 
     private var running: UInt32 { services.reduce(0) { $0 + $1.tally.running } }
     private var desired: UInt32 { services.reduce(0) { $0 + $1.tally.desired } }
 
-    var cells: [String] { [identifier, "\(services.count)", "\(running)/\(desired)"] }
+    var cells: [String] {
+      [identifier, "\(services.count)", "\(running)/\(desired)", summary.commit.orDash, summary.follow.orDash]
+    }
 
     var message: Google_Protobuf_Struct {
       Google_Protobuf_Struct(fields: [
         "name": .init(stringValue: identifier),
         "services": .init(listValue: .init(values: services.map { .init(stringValue: $0.spec.name) })),
         "running": .init(numberValue: Double(running)), "desired": .init(numberValue: Double(desired)),
+        "commit": .init(stringValue: summary.commit), "follow": .init(stringValue: summary.follow),
       ])
     }
   }
 
   func run() async throws {
-    try await watching.show(options.settings, kinds: [.service, .task]) { client in
+    try await watching.show(options.settings, kinds: [.service, .task, .stack]) { client in
       let stacks = Dictionary(grouping: try await client.allServices(options.callOptions), by: \.stack)
-      let rows = stacks.compactMap { name, services in name.map { Row(identifier: $0, services: services) } }.sorted {
-        $0.identifier < $1.identifier
+      let summaries = try await summaries(client).indexed(by: \.name)
+      let rows = stacks.compactMap { name, services in
+        name.map { Row(identifier: $0, services: services, summary: summaries[$0] ?? .init()) }
       }
+      .sorted(on: \.identifier)
       return try format.render(rows.map(\.message), rows: rows)
     }
+  }
+
+  /// Empty if the manager is older than 0.7.0.
+  private func summaries(_ client: WarrenClient) async throws -> [Warren_V1_StackSummary] {
+    do {
+      return try await client.call { try await $0.listStacks(.init(), options: options.callOptions) }.stacks
+    } catch let error as WarrenError where error.code == .unimplemented { return [] }
   }
 }

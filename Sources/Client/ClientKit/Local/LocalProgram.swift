@@ -93,10 +93,11 @@ package enum LocalProgram {
 
   /// Runs a program, and passes each line of both its output streams to `line`. Returns whether it succeeded.
   package static func read(
-    _ name: String, _ arguments: [String], environment: [String: String], to what: String, line: (Substring) -> Void
+    _ name: String, _ arguments: [String], environment: [String: String], input: some InputProtocol = .none,
+    to what: String, line: (Substring) -> Void
   ) async throws -> Bool {
     try await starting(name, arguments, environment: environment, to: what) { configuration in
-      try await Subprocess.run(configuration, input: .none, output: .sequence, error: .combinedWithOutput) { child in
+      try await Subprocess.run(configuration, input: input, output: .sequence, error: .combinedWithOutput) { child in
         var pending: [UInt8] = []
         for try await piece in child.standardOutput {
           piece.withUnsafeBytes { pending += $0 }

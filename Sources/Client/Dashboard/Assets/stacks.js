@@ -125,9 +125,10 @@ function crash({ service, exit }) {
 function deployTable(deploys) {
   const changes = ({ changes: objects = [], changedKeys = {} }) =>
     objects.map(({ name }) => h('div', null, name, changedKeys[name] && h('small', null, `: ${changedKeys[name]}`)));
-  return table(['Deploy', 'Made', 'By', 'Changes'], deploys.map((deploy, index) => [
+  return table(['Deploy', 'Made', 'By', 'Commit', 'Changes'], deploys.map((deploy, index) => [
     [`${deploy.number} `, deploy.failed ? badge(['bad', 'failed']) : index === 0 && badge(['good', 'current'])],
-    moment(deploy.meta.createdAt), deploy.caller ?? '–', [deploy.restores && h('div', null, `Rollback to deploy ${deploy.restores}`), changes(deploy)],
+    moment(deploy.meta.createdAt), deploy.caller ?? '–', deploy.commit ? h('code', null, deploy.commit) : '–',
+    [deploy.restores && h('div', null, `Rollback to deploy ${deploy.restores}`), changes(deploy)],
   ]));
 }
 

@@ -70,6 +70,11 @@ package struct Deployment {
     let untracked = await GitCommit.untracked(among: ownPaths.map(\.mount.source), in: paths.set.sourceFiles.directory)
     var wire = try request.wire(paths.set, paths: paths.mounted, untracked: untracked, localNode: nodes.localNode)
     if paths.set.stack != nil { wire.intent.commit = await GitCommit.of(directory: paths.set.sourceFiles.directory) }
+    if paths.set.stack != nil, let node = nodes.localNode, var source = request.documents.source(on: node) {
+      source.ignoresUnsupported = request.ignoresUnsupported
+      source.commit = String(wire.intent.commit.prefix(StackSource.commitLength))
+      wire.intent.source = source.wire
+    }
     // Require recent managers. An older leader would store newer service fields, but never act on them.
     for level in [FeatureLevel.resilience, .independence]
     where paths.set.services.contains(where: { $0.spec.requiredFeatureLevel >= level }) {
@@ -154,7 +159,10 @@ package struct Deployment {
     Terminal.notes(copies.map { "local changes in \($0) are sent only after the rehearsal, and are not rolled back" })
     let updates = UpdateWait(client, options)
     let rehearsal = try await updates.wait(for: updates.start(.with { $0.deploy = plan.request }))
-    try rehearsal.requireSuccess()
+    do throws(WarrenError) { try rehearsal.requireSuccess() } catch {
+      guard let update = rehearsal.update, update.fault.isEmpty else { throw error }
+      throw WarrenError(error.code, error.message, reason: update.hadOutage ? .outage : .notRehearsed)
+    }
     if rehearsal.findings.isEmpty { Terminal.notes(["no container is replaced, so there is nothing to rehearse"]) }
     try await LocalFileSender(client: client, options: options).send(plan)
     var request = plan.commit

@@ -24,6 +24,7 @@ struct BuildahTool: BuildTool {
     }
     let before = try await store.images()
     var log = BuildahLog()
+    var outage = BuildOutage()
     var held = HeldOutput(isQuiet: job.flags.contains("--quiet") || job.flags.contains("--progress=quiet"))
     let succeeded = try await LocalProgram.withTemporaryDirectory { directory in
       let registries = Set(job.bases.map(\.registry) + [ImageReference.defaultRegistry])
@@ -33,6 +34,7 @@ struct BuildahTool: BuildTool {
         program, arguments, environment: job.arguments.environment.merging(settings) { $1 }, to: job.action
       ) { line in
         log.read(line)
+        outage.read(line)
         held.show(line)
       }
     }
@@ -41,7 +43,7 @@ struct BuildahTool: BuildTool {
     if let id { return id }
     held.release()
     let advice = log.refusingRegistry.map { "check the base's name; if it is private, run: \(program) login \($0)" }
-    throw LocalProgram.failure(of: program, to: job.action, advice: advice)
+    throw outage.explaining(LocalProgram.failure(of: program, to: job.action, advice: advice))
   }
 
   func save(_ id: String, of job: BuildJob, as name: String, to path: String) async throws {

@@ -1,5 +1,6 @@
 import ClientKit
 import ClusterModel
+import CommandKit
 import Foundation
 import OCI
 import Subprocess
@@ -20,10 +21,8 @@ struct DockerTool: BuildTool {
     // A name of its own, because another build may move the job's name before the id has been read.
     let temporaryName = "localhost/building:\(UUID())"
     let file = job.build.inlineDockerfile == nil ? [] : ["--file=-"]
-    try await LocalProgram.run(
-      program, ["build"] + job.flags + job.arguments.flags + file + ["--tag=\(temporaryName)", job.build.context],
-      environment: environment, input: .string(job.build.inlineDockerfile ?? ""), to: job.action,
-      advice: "if a registry refused a base, run: docker login")
+    let arguments = ["build"] + job.flags + job.arguments.flags + file + ["--tag=\(temporaryName)", job.build.context]
+    try await runBuilder(arguments, environment: environment, for: job)
     let id = try await id(of: temporaryName, to: job.action)
     try await LocalProgram.output(program, ["tag", temporaryName, "\(job.name)"], to: job.action)
     try await LocalProgram.output(program, ["rmi", temporaryName], to: job.action)
@@ -35,6 +34,24 @@ struct DockerTool: BuildTool {
     try await LocalProgram.writeOutput(program, ["save", name], toFile: path, to: job.action)
     // Without this name, `docker image prune` removes the image once a later build has taken the job's name.
     if name != "\(job.name)" { try await LocalProgram.output(program, ["rmi", name], to: job.action) }
+  }
+
+  private func runBuilder(_ arguments: [String], environment: [String: String], for job: BuildJob) async throws {
+    let dockerfile = job.build.inlineDockerfile ?? ""
+    let advice = "if a registry refused a base, run: docker login"
+    // Docker draws its progress only if it has the terminal to itself.
+    if Terminal.Stream.error.isTerminal {
+      return try await LocalProgram.run(
+        program, arguments, environment: environment, input: .string(dockerfile), to: job.action, advice: advice)
+    }
+    var outage = BuildOutage()
+    let succeeded = try await LocalProgram.read(
+      program, arguments, environment: environment, input: .string(dockerfile), to: job.action
+    ) { line in
+      outage.read(line)
+      Terminal.note(String(line))
+    }
+    if !succeeded { throw outage.explaining(LocalProgram.failure(of: program, to: job.action, advice: advice)) }
   }
 
   private func id(of name: String, to action: String) async throws -> String {

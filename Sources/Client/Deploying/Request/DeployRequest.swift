@@ -25,6 +25,8 @@ package struct DeployRequest {
   package var unbuiltServices: Set<String> = []
   /// The names of the services that are created stopped.
   package var stoppedServices: Set<String> = []
+  /// The names of the services whose tasks are replaced even if their specs are unchanged.
+  package var recreatedServices: Set<String> = []
   /// The settings of the deploy as a whole. The services are not included; `wire(_:paths:localNode:)` adds them.
   package var intent = Warren_V1_DeployIntent()
 
@@ -96,6 +98,7 @@ package struct DeployRequest {
         $0.anyGpuVendor = service.takesAnyGPUVendor
         if !unbuiltServices.contains(service.spec.name) { $0.buildRepository = service.build?.repository ?? "" }
         $0.noStart = stoppedServices.contains(service.spec.name)
+        $0.recreate = recreatedServices.contains(service.spec.name)
         $0.builtImage = images[service.spec.name] ?? ""
       }
     }

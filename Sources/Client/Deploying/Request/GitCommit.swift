@@ -3,13 +3,11 @@ import ClusterModel
 import Foundation
 
 /// Asks git about a project's files.
-enum GitCommit {
-  private static let length = 12
-
+package enum GitCommit {
   /// Returns the short commit id, followed by `-dirty` if tracked files in the directory have changed. Returns an empty
   /// string if git cannot tell.
   static func of(directory: String) async -> String {
-    guard isInRepository(directory) else { return "" }
+    guard checkout(containing: directory) != nil else { return "" }
     // `--no-optional-locks` stops git from rewriting the index, which under sudo would leave it owned by root.
     // https://git-scm.com/docs/git-status#_porcelain_format_version_2
     let arguments = [
@@ -25,7 +23,7 @@ enum GitCommit {
       // project directory makes the commit dirty.
       return line.contains(/\.ya?ml"?$/) || line == "? ./" || "\(directory)/".hasSuffix("/\(line.dropFirst(2))")
     }
-    return commit.prefix(length) + (isDirty ? "-dirty" : "")
+    return commit.prefix(StackSource.commitLength) + (isDirty ? "-dirty" : "")
   }
 
   /// Returns those of the paths that have files which git does not track, ignored ones included. If git cannot tell, as
@@ -33,7 +31,7 @@ enum GitCommit {
   /// - Parameter paths: absolute paths that are not empty.
   static func untracked(among paths: [String], in directory: String) async -> Set<String> {
     let inside = Set(paths.filter { $0.isWithin(directory) })
-    guard !inside.isEmpty, isInRepository(directory) else { return Set(paths) }
+    guard !inside.isEmpty, checkout(containing: directory) != nil else { return Set(paths) }
     let arguments = [
       "-C", directory, "-c", "core.fsmonitor=false", "--literal-pathspecs", "ls-files", "-z", "--others", "--directory",
       "--no-empty-directory", "--",
@@ -46,8 +44,9 @@ enum GitCommit {
     return Set(paths.filter { !inside.contains($0) || access($0, R_OK) != 0 || others.contains(where: $0.overlaps) })
   }
 
-  private static func isInRepository(_ directory: String) -> Bool {
+  /// The top of the working tree that this absolute path is in.
+  package static func checkout(containing directory: String) -> String? {
     let ancestors = sequence(first: URL(filePath: directory)) { $0.path == "/" ? nil : $0.deletingLastPathComponent() }
-    return ancestors.contains { FileManager.default.fileExists(atPath: "\($0.path)/.git") }
+    return ancestors.first { FileManager.default.fileExists(atPath: "\($0.path)/.git") }?.path
   }
 }

@@ -24,7 +24,7 @@ struct ComposeEnvironment {
     _ pairs: [(key: String, value: String?, place: Place)], _ scope: ComposeScope?
   ) throws -> [String] {
     try pairs.compactMap { key, value, place in
-      guard let value = value ?? scope?.variables.lookup(key) else { return nil }
+      guard let value = value ?? scope?.value(of: key) else { return nil }
       do { return try KeyValue.parseEnvironment("\(key)=\(value)") } catch { throw DocumentError(place, "\(error)") }
     }
   }

@@ -71,6 +71,7 @@ final class ComposeReading {
     }
     let source = DocumentSource(name: path, directory: ApplyFiles.directory(of: path), text: text)
     sources[path] = source
+    set.sourceFiles.includedFiles.append(reader.absolute(path))
     return try source.documents()
   }
 

@@ -13,10 +13,19 @@ struct ComposeScope {
     return scope
   }
 
+  /// Looks up a variable that a file uses, and records whether it has a value.
+  func value(of name: String) -> String? {
+    let value = variables.lookup(name)
+    if value == nil { reading.set.sourceFiles.unsetVariables.insert(name) }
+    if value?.isEmpty == false { reading.set.sourceFiles.setVariables.insert(name) }
+    return value
+  }
+
   func expand(_ text: String, at place: Place) throws -> String {
     if reading.reader.keepsVariables { return text }
     do throws(ValueError) {
-      return try variables.expand(text) { reading.warnOfMissing($0, at: place) }
+      let recording = ComposeVariables(budget: variables.budget, lookup: value)
+      return try recording.expand(text) { reading.warnOfMissing($0, at: place) }
     } catch { throw DocumentError(place, error.description) }
   }
 

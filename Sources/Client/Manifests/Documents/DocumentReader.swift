@@ -93,6 +93,7 @@ package struct DocumentReader {
       let directory = projectDirectory ?? sources.first?.directory ?? "."
       reading.set.sourceFiles.directory = absolute(directory)
       reading.set.sourceFiles.environmentFiles = environmentFiles.map(absolute)
+      reading.set.sourceFiles.hasStatedProfiles = !profiles.isEmpty || environment("COMPOSE_PROFILES") != nil
       for source in sources {
         let path = absolute(
           source.name == DocumentSource.standardInput ? "\(directory)/compose.stdin.yaml" : source.name)

@@ -6,7 +6,15 @@ package struct SourceFiles {
   package var composeFiles: [String] = []
   /// The absolute paths of the env files that were read instead of the default `.env`.
   package var environmentFiles: [String] = []
+  /// The absolute paths of the files that `include` and `extends` name.
+  package var includedFiles: [String] = []
   package var profiles: [String] = []
+  /// Whether a flag or the process's environment has selected `profiles`, and not an env file.
+  package var hasStatedProfiles = false
+  /// The names of the variables that the files use, and that have a value.
+  package var setVariables: Set<String> = []
+  /// The names of the variables that the files use, and that are not set, not even to an empty value.
+  package var unsetVariables: Set<String> = []
   /// The contents of the files by absolute path, in the order in which they were read.
   package private(set) var files: [(path: String, data: [UInt8])] = []
   private var paths: Set<String> = []

@@ -20,6 +20,9 @@ extension Deployer {
       list.services.removeAll { !ownership.owns($0.spec.labels) }
       list.tallies = Dictionary(list.services.map { ($0.id, $0.tally) }) { $1 }
       return list as? Answer
+    case var list as Warren_V1_ListStacksResponse:
+      list.stacks.removeAll { !stacks.contains($0.name) }
+      return list as? Answer
     case var list as Warren_V1_ListTasksResponse:
       list.tasks.removeAll { !isOwn($0.serviceName) }
       return list as? Answer

@@ -83,7 +83,7 @@ enum FieldAccess {
     DataCheckpoint: taken_at copies uncovered
     DataLocation: node_id data_id volume trashed
     DeliveryFailure: count since last_at retry_at reason
-    DeployIntent: services scope pull_missing start_exited builds files commit
+    DeployIntent: services scope pull_missing start_exited builds files commit source -follows
     DeployProblem: name message last_lines complete
     DeployProgress: name succeeded done total verb steps setbacks
     DeployScope: names recreated no_start keep_templates skip_dependencies extra_volumes renew_anonymous_volumes
@@ -173,6 +173,8 @@ enum FieldAccess {
     ListSecretsResponse: secrets next_page_token
     ListServicesRequest: page stack
     ListServicesResponse: services tallies next_page_token
+    ListStacksRequest: -node_id
+    ListStacksResponse: stacks -writable_paths
     ListTasksRequest: service node_id page current_only stack
     ListTasksResponse: tasks next_page_token
     ListUsageRequest: since points services
@@ -190,7 +192,7 @@ enum FieldAccess {
     Node: id meta roles labels availability description state message api_address raft_address runtime_problem keys
       member_id drain_deadline authority leaving forced keys_since drained_by_administrator disk_pressure faults
       clock_problem blocks relay_lane network_problem restart_deadline restarts_for_role -image_support
-      reboot_deadline down_at
+      reboot_deadline down_at -followers
     NodeDescription: hostname os architecture resources runtime_version warren_version kernel feature_level underlay
       own_ports data_directory floating_address devices boot_id
     NodeDevices: paths cdi problems
@@ -246,12 +248,15 @@ enum FieldAccess {
     SilenceAlertsRequest: target duration
     SilenceAlertsResponse: silence
     Stack: name meta members borrowed deploys deleting pruned_images failed_deploys disowned -sealed_files files_deploy
-      image_checks down_services down_deploy data_places
+      image_checks down_services down_deploy data_places -source
     StackDeploy: stack number meta previous restores adopted changes images -services -networks -secrets volumes failed
       caller digests previous_digests checkpoint commit changed_keys
     StackRollback: to from caller stopped keep replace
+    StackSource: node_id checkout directory compose_files env_files profiles ignore_unsupported inputs variables commit
+      -unfinished -rolled_back -failure
+    StackSummary: name commit follow hold -source -update_id
     StackUpdate: source stage services no_rehearsal caller changes backup_destination backup_time previous_deploy fault
-      ~last_lines serving start_time no_copy
+      ~last_lines serving start_time no_copy had_outage
     StandbyPolicy: node_id interval failover max_loss max_freeze bandwidth
     StandbyStatus: node_id state age reason policy volumes failover_obstacle auto_ready last_failover verification
       size_bytes

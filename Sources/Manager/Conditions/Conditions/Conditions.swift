@@ -11,7 +11,8 @@ enum Conditions {
       IngressConditions.find, IngressConditions.outdatedProxy, HTTPSConditions.find, FailoverConditions.find,
       ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
       BackupConditions.find, StandbyConditions.find, failingReceivers, lostData, unfinishedRestore,
-      AddressConditions.find, UpdateConditions.find, OverdueConditions.find, CopyWatch.conditions, \.failingLoops,
+      AddressConditions.find, UpdateConditions.find, OverdueConditions.find, FollowConditions.find,
+      CopyWatch.conditions, \.failingLoops,
     ]
   }
 

@@ -153,9 +153,10 @@ package enum StackUpdates {
       try ImageDeploy.apply(
         digests, toStack: stack, restores: update.previousDeploy, now: context.now, in: &transaction)
     case .file:
-      let deploy = try Deploy(
+      var deploy = try Deploy(
         rollingBack: stack, from: update.previousDeploy + 1, to: update.previousDeploy, in: transaction.view,
         sealer: context.sealer, newID: ServiceID.random)
+      deploy.isAutomatic = true
       let warnings = try deploy.apply(to: &transaction, context).findings.filter { $0.severity == .warning }
       try transaction.advance(operation.id) { $0.findings += warnings }
     }

@@ -20,7 +20,8 @@ struct UpdatePreparation: Sendable {
   func run() async throws {
     if try update.source == .tags { return try await deployMovedTags() }
     guard let plan = context.activity.takePlan(for: id) else {
-      throw WarrenError(.failedPrecondition, "the rehearsal was interrupted, and the stack is unchanged; try again")
+      throw try await noteOutage(
+        WarrenError(.failedPrecondition, "the rehearsal was interrupted, and the stack is unchanged; try again"))
     }
     try await rehearseFile(changing: plan.basis, to: plan.planned)
   }
@@ -53,7 +54,9 @@ struct UpdatePreparation: Sendable {
     for (image, services) in Dictionary(grouping: unresolved, by: \.spec.task.container.image) {
       report("resolving \(image)")
       let outcome = await ImageChecker(context).outcome(of: image, usedBy: services, in: planned)
-      if case .failed(let reason) = outcome { throw Self.refusal("\(image) could not be resolved", reason) }
+      if case .failed(let reason) = outcome {
+        throw try await noteOutage(Self.refusal("\(image) could not be resolved", reason))
+      }
       guard case .answered(let answer) = outcome else { continue }
       for var service in services {
         service.imageDigests[service.revision] = answer.digest
@@ -220,7 +223,7 @@ struct UpdatePreparation: Sendable {
         context.activity.report(CopyProgress(step, done: progress.doneBytes, of: progress.totalBytes), of: id)
       }
     } catch let error as WarrenError where context.nodes.isConnected(node) {
-      throw Self.refusal("\(step) failed", error.message)
+      throw try await noteOutage(Self.refusal("\(step) failed", error.message))
     }
   }
 
@@ -247,7 +250,14 @@ struct UpdatePreparation: Sendable {
         $0.findings += unsaved.map { $0.finding(.drillSkipped, "the backup does not cover \($0.backupName)") }
       }
     }
-    throw Self.refusal("the backup to \(destinations.map(\.name).abridgedList) failed", "see: warren backup list")
+    let names = destinations.map(\.name).abridgedList
+    throw try await noteOutage(Self.refusal("the backup to \(names) failed", "see: warren backup list"))
+  }
+
+  /// Records that the error says nothing about the change, and returns it.
+  private func noteOutage(_ error: WarrenError) async throws -> WarrenError {
+    if store.view.supports(.independence) { try await context.advance(id) { $0.update?.hadOutage = true } }
+    return error
   }
 
   private func rehearse(

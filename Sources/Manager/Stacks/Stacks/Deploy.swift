@@ -77,6 +77,10 @@ package struct Deploy: Sendable {
   /// Whether the client is version 0.2.0, and so has resolved its relative paths itself.
   var isFromOldClient = false
   var intent: DeployIntent?
+  /// Whether an administrator has sent the deploy. Only then is its source trusted.
+  package var isByAdministrator = false
+  /// Whether Warren itself undoes a failed deploy. Any other rollback holds the stack against `stack follow`.
+  package var isAutomatic = false
 
   package var specs: [ServiceSpec] { services.map(\.spec) }
 
@@ -98,6 +102,9 @@ package struct Deploy: Sendable {
   }
 
   package func apply(to transaction: inout StoreTransaction, _ context: Context) throws -> Outcome {
+    if let stack, let intent = intent?.wire, intent.follows {
+      try StackSources.requireFollowed(stack, from: intent.source, in: transaction.view)
+    }
     var plan = dataPlan(in: transaction.view, context)
     plan.remakesPaths = restores == nil
     for service in services.compactMap({ transaction.view.service(named: $0.spec.name) }) {
@@ -128,6 +135,10 @@ package struct Deploy: Sendable {
     if let stack, let files = intent?.wire.files {
       try ProjectFiles.keep(files, ofStack: stack, sealer: context.sealer, in: &transaction)
     }
+    if let stack, let intent, isByAdministrator, intent.coversAllServices {
+      try StackSources.record(intent.wire, ofStack: stack, on: localNode, in: &transaction)
+    }
+    if restores != nil, !isAutomatic { try StackSources.noteRollback(ofStack: stack, in: &transaction) }
     return outcome
   }
 
@@ -183,9 +194,11 @@ package struct Deploy: Sendable {
         try DeployHistory.restoreImageDigests(of: outcome.services, inStack: stack, before: before, in: &transaction)
       }
       outcome.findings += try StackRecords.disown(resources.externals, fromStack: stack, in: &transaction)
+      // A follower recreates the services whose mounted files have changed, which no spec shows.
+      let recreated = services.filter { $0.recreates && intent?.wire.follows == true }.map(\.spec.name)
       try DeployHistory.recordDeploy(
         ofStack: stack, services: outcome.services, pruned: pruned, restores: restores,
-        commit: intent?.wire.commit ?? "", in: &transaction)
+        commit: intent?.wire.commit ?? "", alsoChanging: recreated, in: &transaction)
     }
     for id in outcome.services {
       let isUpdated = rolloutKind == .update && before.service(id)?.revision != transaction.view.service(id)?.revision

@@ -7,7 +7,7 @@ package enum DeployHistory {
   /// - Parameter services: the declared services. Services of the previous deploy that still exist are recorded too.
   static func recordDeploy(
     ofStack name: String, services ids: [ServiceID], pruned: [ClusterService], restores: UInt64?, commit: String = "",
-    in transaction: inout StoreTransaction
+    alsoChanging changed: [String] = [], in transaction: inout StoreTransaction
   ) throws {
     let view = transaction.view
     var stack = view.stack(name) ?? ClusterStack(name: name)
@@ -30,7 +30,8 @@ package enum DeployHistory {
     if recorded?.number == stack.downDeploy { recorded?.secrets = deploy.secrets }
     let hasLastFailed = last.map { hasFailed($0, of: stack, in: transaction.base) } ?? false
     if let recorded, !hasLastFailed { deploy.previousDigests = runningDigests(of: recorded, in: transaction.base) }
-    deploy.changes = deploy.differences(from: recorded ?? StackDeploy(stack: name, number: 0))
+    let differences = deploy.differences(from: recorded ?? StackDeploy(stack: name, number: 0))
+    deploy.changes = Set(differences + changed.map { ObjectName(.service, $0) }).sorted()
     let isUncompared = deploy.services.isEmpty && services.contains { $0 != transaction.base.service($0.id) }
     if !services.isEmpty, !deploy.changes.isEmpty || isUncompared {
       if let last, hasLastFailed, !stack.failedDeploys.contains(last.number) {

@@ -12,6 +12,7 @@ struct DeployIntent: Sendable {
 
   private var scope: Warren_V1_DeployScope { wire.scope }
   var servicesInScope: [Warren_V1_ServiceChange] { wire.services.filter { isInScope($0.spec.name) } }
+  var coversAllServices: Bool { servicesInScope.count == wire.services.count && !scope.keepTemplates }
 
   private func isInScope(_ name: String) -> Bool { !wire.hasScope || scope.names.contains(name) }
 

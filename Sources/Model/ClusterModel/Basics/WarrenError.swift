@@ -28,6 +28,10 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     case restoreIncomplete
     /// A pull was skipped, because it would have replaced an image that was built or loaded.
     case imageNotFromRegistry
+    /// A build or a rehearsal failed for a cause outside the change, such as the network.
+    case outage
+    /// A change could not be tried on a copy, so nothing is known about it.
+    case notRehearsed
   }
 
   package var code: Code

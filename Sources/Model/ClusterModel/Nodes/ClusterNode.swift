@@ -60,6 +60,8 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   /// Maps image names to whether the image exists for the node's platform. The leader checks images only in a cluster
   /// with mixed architectures. An image without an entry is assumed to work.
   package var imageSupport: [String: Bool] = [:]
+  /// Sorted by checkout.
+  package var followers: [Follower] = []
   package var unknown = UnknownFields()
 
   package init(id: NodeID, roles: Set<Role>, description: NodeDescription) {

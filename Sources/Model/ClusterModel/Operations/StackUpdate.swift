@@ -58,6 +58,8 @@ package struct StackUpdate: Hashable, Sendable {
   package var fault = ""
   /// The last output of the failed container, or of its health check.
   package var lastLines: [String] = []
+  /// Whether a registry, a backup destination or the leader failed before the deploy, so that a retry may succeed.
+  package var hadOutage = false
 
   package init(_ source: Source) { self.source = source }
 }

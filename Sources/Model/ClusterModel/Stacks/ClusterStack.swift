@@ -28,6 +28,8 @@ package struct ClusterStack: Hashable, Sendable, Identifiable {
   package var downServices: [DownService] = []
   /// The last deploy before the whole stack went down. It and the earlier deploys keep no values of secrets or configs.
   package var downDeploy: UInt64 = 0
+  /// Nil unless the last deploy that an administrator made on a node was from a git checkout.
+  package var source: StackSource?
   package var unknown = UnknownFields()
 
   package static let mostDeploys = 10

@@ -36,8 +36,9 @@ import WarrenProto
       let service = try known(random.service().wire)
       let task = try known(random.task().wire)
       var node = try known(random.node().wire)
-      // This field is closed, because it names the images of all stacks.
+      // These fields are closed, because they name the images of all stacks, and the owner's checkouts.
       node.imageSupport = [:]
+      node.followers = []
       #expect(try FieldFilter.answer(service, for: .deployer) == service)
       #expect(try FieldFilter.answer(task, for: .deployer) == task)
       #expect(try FieldFilter.answer(node, for: .viewer) == node)

@@ -37,7 +37,36 @@ extension RandomModel {
         digest: $0.pick([nil, "sha256:a"]))
     }
     value.downDeploy = uint64()
+    value.source = optional { $0.stackSource() }
     value.unknown = unknown()
+    return value
+  }
+
+  mutating func stackSource() -> StackSource {
+    var value = StackSource(node: NodeID(text()), checkout: text(), directory: text())
+    value.composeFiles = texts()
+    value.environmentFiles = texts()
+    value.profiles = texts()
+    value.ignoresUnsupported = bool()
+    value.inputs = texts()
+    value.variables = texts()
+    value.commit = text()
+    value.isUnfinished = bool()
+    value.wasRolledBack = bool()
+    value.failure = optional {
+      var failure = FollowFailure($0.pick(FollowFailure.Kind.allCases), commit: $0.text(), reason: $0.text())
+      failure.subject = $0.text()
+      failure.inputs = $0.texts()
+      failure.since = $0.time()
+      return failure
+    }
+    return value
+  }
+
+  mutating func follower() -> Follower {
+    var value = Follower(checkout: text(), lastPassAt: time())
+    value.interval = optional { $0.duration() }
+    value.problem = optional { Follower.Problem($0.text(), isOfFetch: $0.bool(), since: $0.time()) }
     return value
   }
 

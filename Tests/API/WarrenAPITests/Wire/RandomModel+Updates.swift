@@ -42,6 +42,7 @@ extension RandomModel {
     value.services = texts()
     value.serving = texts()
     value.uncopied = texts()
+    value.hadOutage = bool()
     value.startTime = pick([nil, .seconds(40)])
     value.lastLines = texts()
     value.backupTime = optional { $0.time() }

@@ -123,6 +123,7 @@ extension RandomModel {
     value.forced = bool()
     value.blocks = list { $0.subnet() }
     value.imageSupport = labels().mapValues(\.isEmpty)
+    value.followers = list { $0.follower() }
     value.relayLane = optional { $0.int(ClusterRange.laneNumbers) }
     value.unknown = unknown()
     return value

@@ -2,6 +2,7 @@
 # suite: test-all
 # A monitor sees one project as it did on Docker: each field that Warren serves, Docker's own client, and Glances.
 use takeover
+log=$MACHINE
 machine_boot
 start_surroundings
 unpack_docker

@@ -1,8 +1,9 @@
-# shellcheck shell=bash disable=SC2016,SC2154
+# shellcheck shell=bash disable=SC2016
 # suite: test-all
 # A server has a monitor, a backup tool, a build and a registry on its LAN. Its owner follows the takeover's last lines,
 # removes Docker, and updates.
 use takeover
+log=$MACHINE
 machine_boot
 start_surroundings
 mkdir -p "$MACHINE"/etc/{upper,work} "$MACHINE/dpkg" "$PROJECT/site"

@@ -1,0 +1,78 @@
+package import ClusterModel
+package import WarrenProto
+
+extension StackSource {
+  package init(wire: Warren_V1_StackSource) {
+    self.init(node: NodeID(wire.nodeID), checkout: wire.checkout, directory: wire.directory)
+    composeFiles = wire.composeFiles
+    environmentFiles = wire.envFiles
+    profiles = wire.profiles
+    ignoresUnsupported = wire.ignoreUnsupported
+    inputs = wire.inputs
+    variables = wire.variables
+    commit = wire.commit
+    isUnfinished = wire.unfinished
+    wasRolledBack = wire.rolledBack
+    if wire.hasFailure { failure = FollowFailure(wire: wire.failure) }
+  }
+
+  package var wire: Warren_V1_StackSource {
+    .with {
+      $0.nodeID = node.rawValue
+      $0.checkout = checkout
+      $0.directory = directory
+      $0.composeFiles = composeFiles
+      $0.envFiles = environmentFiles
+      $0.profiles = profiles
+      $0.ignoreUnsupported = ignoresUnsupported
+      $0.inputs = inputs
+      $0.variables = variables
+      $0.commit = commit
+      $0.unfinished = isUnfinished
+      $0.rolledBack = wasRolledBack
+      if let failure { $0.failure = failure.wire }
+    }
+  }
+}
+
+extension FollowFailure {
+  package init(wire: Warren_V1_FollowFailure) {
+    self.init(Kind(rawValue: UInt8(clamping: wire.kind.rawValue)) ?? .failed, commit: wire.commit, reason: wire.reason)
+    subject = wire.subject
+    inputs = wire.inputs
+    since = Timestamp(wire: wire.since)
+  }
+
+  package var wire: Warren_V1_FollowFailure {
+    .with {
+      $0.kind = Warren_V1_FollowFailure.Kind(kind)
+      $0.commit = commit
+      $0.subject = subject
+      $0.reason = reason
+      $0.inputs = inputs
+      $0.since = since.wire
+    }
+  }
+}
+
+extension Follower {
+  package init(wire: Warren_V1_Follower) {
+    self.init(checkout: wire.checkout, lastPassAt: Timestamp(wire: wire.lastPassAt))
+    if wire.hasInterval { interval = Duration(wire: wire.interval) }
+    if wire.hasProblemSince {
+      problem = Problem(wire.problem, isOfFetch: wire.fetchFailed, since: Timestamp(wire: wire.problemSince))
+    }
+  }
+
+  package var wire: Warren_V1_Follower {
+    .with {
+      $0.checkout = checkout
+      if let interval { $0.interval = interval.wire }
+      $0.lastPassAt = lastPassAt.wire
+      guard let problem else { return }
+      $0.problem = problem.reason
+      $0.fetchFailed = problem.isOfFetch
+      $0.problemSince = problem.since.wire
+    }
+  }
+}

@@ -1,0 +1,58 @@
+import ClusterModel
+import Glibc
+
+/// Gathers the facts that decide each stack's step at one commit. Stacks that are at that commit cost no call of git.
+struct StackSurvey {
+  let git: Git
+  let target: Git.Commit
+  let tracked: Set<String>
+  let access: WriteAccess
+  let options: FollowOptions
+  private var differences: [String: Set<String>?] = [:]
+
+  init(at target: Git.Commit, _ git: Git, _ access: WriteAccess, _ options: FollowOptions) async throws {
+    self.git = git
+    self.target = target
+    self.access = access
+    self.options = options
+    tracked = try await git.trackedPaths(at: target.id)
+    differences[target.id] = .some([])
+  }
+
+  mutating func step(for stack: FollowSite.Stack) async -> FollowStep {
+    let source = stack.source
+    var facts = FollowStep.Facts(source: source, hold: stack.hold)
+    guard stack.hold.isEmpty else { return FollowStep(facts) }
+    facts.otherInputs = options.wrapperFiles(in: source.directory).filter(tracked.contains)
+    facts.writeProblem = source.composeFiles.compactMap(access.problem(with:)).first
+    facts.changed = await paths(changedSince: source.commit)
+    let changed = facts.changed ?? []
+    facts.missingFile = source.composeFiles.first {
+      !tracked.contains($0) && (changed.contains($0) || Glibc.access($0, F_OK) != 0)
+    }
+    if let failure = source.failure { facts.changedSinceFailure = await paths(changedSince: failure.commit) }
+    if source.failure != nil || source.isUnfinished, case .deploy = FollowStep(facts) {
+      // Containers may hold the files of any commit since the last good one, even of one that was reverted.
+      let touched = await git.paths(touchedFrom: source.commit, to: target.id) ?? []
+      facts.changed?.formUnion(touched.union(facts.changedSinceFailure ?? []))
+    }
+    return FollowStep(facts)
+  }
+
+  /// The Compose files in git that none of these stacks reads.
+  func newProjects(beside stacks: [FollowSite.Stack]) -> [String] {
+    let known = Set(stacks.flatMap(\.source.inputs))
+    return tracked.filter { path in
+      let name = path[(path.lastIndex(of: "/") ?? path.startIndex)...]
+      return name.hasPrefix("/compose.") || name.hasPrefix("/docker-compose.")
+    }
+    .filter { ($0.hasSuffix(".yaml") || $0.hasSuffix(".yml")) && !known.contains($0) }.map(git.checkout.name(of:))
+  }
+
+  private mutating func paths(changedSince commit: String) async -> Set<String>? {
+    if let known = differences[commit] { return known }
+    let paths = await git.paths(changedFrom: commit, to: target.id)
+    differences[commit] = .some(paths)
+    return paths
+  }
+}

@@ -1,0 +1,121 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+import SwiftProtobuf
+import WarrenAPI
+package import WarrenProto
+
+/// Stores what `stack follow` reports, and answers what it needs to know for a pass.
+package enum Followers {
+  private static let mostOfNode = 32
+  private static let mostTextBytes = 1024
+
+  /// Applies all of the request but a report's results.
+  package static func apply(
+    _ request: Warren_V1_FollowCheckoutRequest, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
+    try transaction.view.require(.independence)
+    guard let change = request.change, request.checkout.hasPrefix("/"), request.checkout.utf8.count <= mostTextBytes
+    else {
+      throw WarrenError.invalid(
+        "the checkout \(request.checkout.quoted) cannot be recorded",
+        "it needs a change, and an absolute path of at most \(mostTextBytes) bytes", "correct the request")
+    }
+    var node = try transaction.view.findNode(request.nodeID)
+    let old = node.followers.first { $0.checkout == request.checkout }
+    var new: Follower? = old ?? Follower(checkout: request.checkout, lastPassAt: now)
+    switch change {
+    case .enable(let interval):
+      new?.interval = Duration(wire: interval)
+      new?.lastPassAt = now
+    case .disable: new = nil
+    case .report(let report):
+      let since = old?.problem.flatMap { $0.isOfFetch == report.fetchFailed ? $0.since : nil } ?? now
+      let reason = report.problem.clipped(toBytes: mostTextBytes)
+      new?.problem = reason.isEmpty ? nil : Follower.Problem(reason, isOfFetch: report.fetchFailed, since: since)
+      if let old, now - old.lastPassAt >= Follower.lag { new?.lastPassAt = now }
+    }
+    if new == old { return }
+    node.followers.removeAll { $0.checkout == request.checkout }
+    if let new { node.followers = (node.followers + [new]).sorted(on: \.checkout) }
+    guard node.followers.count <= mostOfNode else {
+      throw WarrenError(
+        .resourceExhausted,
+        "node \(node.id) follows \(mostOfNode) checkouts already; end one with 'warren stack follow DIR --disable'")
+    }
+    try transaction.put(node)
+  }
+
+  /// Stores one stack's result, unless a deploy by hand has overtaken the pass.
+  package static func record(
+    _ result: Warren_V1_FollowReport.Result, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
+    guard var stack = transaction.view.stack(result.stack), var source = stack.source, source.commit == result.from
+    else { return }
+    guard (try result.serializedBytes() as [UInt8]).count <= StackSources.mostBytes else {
+      throw WarrenError.invalid("the result of stack \(stack.name) is too large", "it cannot be stored", "send less")
+    }
+    if result.hasFailure {
+      var failure = FollowFailure(wire: result.failure)
+      failure.subject = failure.subject.clipped(toBytes: 200)
+      failure.reason = failure.reason.clipped(toBytes: mostTextBytes)
+      failure.since = source.failure.flatMap { $0.kind == failure.kind && !$0.isFinal ? $0.since : nil } ?? now
+      source.failure = failure
+      // After any other failure, the outcome of an earlier deploy is still unknown.
+      if failure.isFinal { source.isUnfinished = false }
+    } else {
+      source.commit = result.commit
+      source.failure = nil
+      source.isUnfinished = false
+    }
+    if source == stack.source { return }
+    stack.source = source
+    try transaction.put(stack)
+  }
+
+  /// - Parameter node: the node whose sources and writable paths are wanted, if any.
+  package static func list(for node: NodeID?, in view: StoreView) -> Warren_V1_ListStacksResponse {
+    .with {
+      $0.stacks = view.stacks.sorted(on: \.name).map { stack in
+        .with {
+          $0.name = stack.name
+          $0.commit = StackSources.commit(of: stack, in: view)
+          guard let source = stack.source else { return }
+          $0.hold = StackSources.hold(of: stack, in: view) ?? ""
+          if let follower = StackSources.follower(of: stack, in: view) {
+            $0.follow = $0.hold.isEmpty ? state(of: source, follower) : "skipped: \($0.hold)"
+          }
+          guard source.node == node else { return }
+          $0.source = source.wire
+          $0.updateID = view.unfinishedOperation(.updateStack, of: stack.name)?.id.rawValue ?? ""
+        }
+      }
+      if let node { $0.writablePaths = writablePaths(on: node, in: view) }
+    }
+  }
+
+  private static func state(of source: StackSource, _ follower: Follower) -> String {
+    guard let failure = source.failure else {
+      if let problem = follower.problem { return problem.isOfFetch ? "cannot fetch" : "cannot merge" }
+      return follower.interval.map { "every \(DurationText.format($0))" } ?? "no timer"
+    }
+    return switch failure.kind {
+    case .failed: "\(failure.commit) failed"
+    case .notRehearsed: "\(failure.commit) needs a deploy by hand"
+    case .outage: "\(failure.commit) is tried again"
+    case .filesGone: "files have gone"
+    case .writable: "refused: others can write its files"
+    }
+  }
+
+  private static func writablePaths(on node: NodeID, in view: StoreView) -> [String: String] {
+    var paths: [String: String] = [:]
+    for task in view.services.sorted(on: \.spec.name).flatMap(view.wantedTasks) where task.nodeID == node {
+      let volumes = task.spec.namedVolumes.filter { !$0.readOnly }.compactMap { view.volume(named: $0.source) }
+      for path in task.spec.writableBinds.map(\.source.normalisedPath) + volumes.compactMap(\.hostPath) {
+        paths[path] = task.serviceName
+      }
+    }
+    return paths
+  }
+}

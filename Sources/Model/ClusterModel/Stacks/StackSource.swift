@@ -1,0 +1,75 @@
+/// Where and how an administrator has deployed a stack from a git checkout, so that `stack follow` can repeat it. All
+/// paths are absolute.
+package struct StackSource: Hashable, Sendable {
+  package var node: NodeID
+  /// The top of the working tree, without symbolic links.
+  package var checkout: String
+  /// The project's directory.
+  package var directory: String
+  package var composeFiles: [String] = []
+  package var environmentFiles: [String] = []
+  package var profiles: [String] = []
+  package var ignoresUnsupported = false
+  /// The files, build contexts and mounts that are in the checkout. A change at or below one of them needs a deploy.
+  package var inputs: [String] = []
+  /// The names of the variables that had a value.
+  package var variables: [String] = []
+  /// The last commit that was deployed, or found to change nothing. Empty if it is unknown.
+  package var commit = ""
+  /// Whether a later commit has been deployed, and its outcome is not known.
+  package var isUnfinished = false
+  /// Whether someone has rolled the stack back since the last deploy by hand.
+  package var wasRolledBack = false
+  package var failure: FollowFailure?
+
+  /// The number of digits with which a commit is recorded and shown.
+  package static let commitLength = 12
+
+  package init(node: NodeID, checkout: String, directory: String) {
+    self.node = node
+    self.checkout = checkout
+    self.directory = directory
+  }
+
+  /// The shell command that deploys the stack by hand, from the same files.
+  package func deployCommand(ofStack name: String) -> String {
+    func relative(_ path: String) -> String { String(path.trimmingPrefix("\(directory)/")) }
+    var words = ["warren", "stack", "deploy", name, "--build", "--prune"]
+    words += composeFiles.flatMap { ["-c", relative($0)] } + environmentFiles.flatMap { ["--env-file", relative($0)] }
+    words += profiles.flatMap { ["--profile", $0] } + (ignoresUnsupported ? ["--ignore-unsupported"] : [])
+    return "cd \(directory.shellWord) && \(words.map(\.shellWord).joined(separator: " "))"
+  }
+}
+
+/// Why a followed stack does not run the files of a commit.
+package struct FollowFailure: Hashable, Sendable {
+  package enum Kind: UInt8, Sendable, CaseIterable {
+    /// The change is at fault.
+    case failed = 1
+    case notRehearsed
+    /// Something other than the change has failed, such as the network.
+    case outage
+    case filesGone
+    /// Another user or a container can write a Compose file.
+    case writable
+  }
+
+  package var kind: Kind
+  package var commit: String
+  /// The first line of the commit's message.
+  package var subject = ""
+  /// The error. It may quote a container's output.
+  package var reason: String
+  /// The inputs that the stack has at that commit.
+  package var inputs: [String] = []
+  package var since = Timestamp(seconds: 0)
+
+  package init(_ kind: Kind, commit: String, reason: String) {
+    self.kind = kind
+    self.commit = commit
+    self.reason = reason
+  }
+
+  /// Whether the commit is tried again only after the stack's files have changed.
+  package var isFinal: Bool { kind == .failed || kind == .notRehearsed }
+}
