@@ -33,7 +33,7 @@ enum FollowConditions {
     else { return nil }
     let (kind, verb) = problem.isOfFetch ? ("follow-fetch-failing", "fetched") : ("follow-blocked", "merged")
     var condition = Condition(
-      kind, .warning, .node(node), incident: "follow-\(follower.checkout)", since: problem.since,
+      kind, .warning, .node(node), incident: "\(kind)-\(follower.checkout)", since: problem.since,
       summary: "the checkout \(follower.checkout) on node \(node) cannot be \(verb), so pushes are not deployed",
       nextStep: "correct that, and run there as its owner: warren stack follow \(follower.checkout.shellWord)")
     condition.detail = problem.reason

@@ -163,7 +163,7 @@ check "the next pass tries both again" follow
 check "and the tag runs" serves 8001 starts '1 2 4'
 
 echo "  -- secrets"
-install /dev/stdin "$MACHINE/bin/exec-env" <<'END'
+install -D /dev/stdin "$MACHINE/bin/exec-env" <<'END'
 #!/bin/sh
 # Like "sops exec-env FILE COMMAND_LINE".
 [ ! -e "$1" ] || export $(base64 -d "$1")
