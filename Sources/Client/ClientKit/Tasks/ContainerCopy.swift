@@ -66,13 +66,17 @@ package struct ContainerCopy: Sendable {
 
   func targets(among tasks: [Warren_V1_Task]) throws(WarrenError) -> [Warren_V1_Task] {
     func hasFiles(_ task: Warren_V1_Task) -> Bool {
-      task.status.state == .running || task.status.state == .waiting && task.status.stopped
+      let status = task.status
+      let hasExited = (status.state == .waiting || status.state.isTerminal) && status.hasLastExit
+      let keepsFiles = task.spec.container.options.keepFiles && task.desiredState == .running && !task.hasRun
+      return status.state == .running || status.state == .waiting && status.stopped || hasExited && keepsFiles
     }
     let advice = "see: warren service ps \(service)"
-    guard let first = tasks.first(where: hasFiles) else {
+    guard let first = tasks.first(where: { $0.status.state == .running }) ?? tasks.first(where: hasFiles) else {
       throw WarrenError(
         .failedPrecondition,
-        "service \(service) has no running or stopped task; start it, or use 'warren volume import'; \(advice)")
+        "service \(service) has no container that has kept its files; start it, or use 'warren volume import'; \(advice)"
+      )
     }
     guard isUpload else { return [first] }
     if let other = tasks.first(where: { !hasFiles($0) && !$0.status.state.isTerminal }) {

@@ -53,7 +53,14 @@ struct ContainerCreation {
     var wait = VerdictWait(for: [service], client, options)
     wait.request.untilStarted = true
     do { try await wait.wait() } catch {
-      if await isRemovedAfterFailure() { try? await remove(service) }
+      let tasks = try? await client.allTasks(service: service.id, currentOnly: true, options.callOptions)
+      // A task without a node would take its port as soon as that is free.
+      let isUnplaced = (error as? WarrenError)?.code != .cancelled && tasks?.allSatisfy(\.nodeID.isEmpty) == true
+      if await isRemovedAfterFailure() || isUnplaced {
+        try? await remove(service)
+      } else {
+        await index.abandonStart(of: service, after: error)
+      }
       throw error
     }
     let tasks = try await client.allTasks(service: service.id, currentOnly: false, options.callOptions)

@@ -12,6 +12,7 @@ struct ContainerIndex {
   let nodes: [ClusterNode]
   /// The containers, newest first.
   let containers: [ProjectContainer]
+  private let tasks: [ClusterTask]
 
   /// A nameless project, whose methods can act on the services of any stack.
   var project: Project { Project(name: "", outline: nil, options: options) }
@@ -23,6 +24,7 @@ struct ContainerIndex {
     nodes = try await client.clusterNodes(options.callOptions)
     let tasks = try await client.allTasks(service: "", currentOnly: false, options.callOptions)
       .map { try ClusterTask(wire: $0) }
+    self.tasks = tasks
     let unstarted = try services.flatMap(Self.placeholders)
     containers = Dictionary(grouping: services) { $0.stack ?? "" }.flatMap { stack, services in
       let project = Project(name: stack, outline: nil, options: options)
@@ -58,6 +60,7 @@ struct ContainerIndex {
       { $0.name == name }, { $0.task.serviceName == name && $0.task.run == nil },
       { "\($0.task.serviceName)_\($0.task.slot)" == name && $0.task.run == nil },
       { !name.isEmpty && $0.task.id.rawValue.hasPrefix(name) },
+      { !name.isEmpty && earlierIDs(of: $0).contains { $0.rawValue.hasPrefix(name) } },
     ]
     guard let found = tests.map({ containers.filter($0) }).first(where: { !$0.isEmpty }) else { return nil }
     // Several matches are not ambiguous if they are the same replica, which has two tasks during an update.
@@ -66,6 +69,13 @@ struct ContainerIndex {
     }
     let ids = found.prefix(3).map(\.task.id.rawValue).joined(separator: ", ")
     throw WarrenError(.invalidArgument, "\(text.quoted) means \(found.count) containers; use an id, such as \(ids)")
+  }
+
+  /// The ids of the tasks whose files the container has inherited, oldest first. To the user they are one container.
+  func earlierIDs(of container: ProjectContainer) -> [TaskID] {
+    guard let first = container.task.inheritsFilesOf else { return [] }
+    let later = tasks.filter { $0.inheritsFilesOf == first && $0.id != container.task.id }
+    return [first] + later.sorted(on: \.meta.createdAt).map(\.id)
   }
 
   /// Finds a container, and throws if it is only the placeholder of a service that has never started.

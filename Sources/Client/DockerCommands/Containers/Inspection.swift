@@ -142,7 +142,10 @@ struct Inspection {
 
   private func network(of container: ProjectContainer) -> Value {
     let address = container.state == .running ? container.task.address.map { "\($0)" } ?? "" : ""
-    let networks = container.task.spec.memberships.map { ($0.name, Value(texts: ["IPAddress": address])) }
+    let networks = container.task.spec.memberships.map { network in
+      let fixed = address.isEmpty ? nil : network.address.map { "\($0)" }
+      return (network.name, Value(texts: ["IPAddress": fixed ?? address]))
+    }
     let ports = Dictionary(grouping: container.ports) { "\($0.containerPort)/\($0.transport)" }.mapValues { ports in
       Value(
         list: ports.map {

@@ -13,7 +13,7 @@ package struct DockerGroup: AsyncParsableCommand {
       DockerStop.self, DockerRestart.self, DockerKill.self, DockerRm.self, DockerStats.self, DockerRun.self,
       DockerPort.self, DockerTop.self, DockerImages.self, DockerPull.self, DockerBuild.self, DockerTag.self,
       DockerRmi.self, DockerCreate.self, DockerWait.self, DockerLoad.self, RegistryLoginCommand.self,
-      RegistryLogout.self, DockerContainerGroup.self, DockerImageGroup.self,
+      DockerLogout.self, DockerContainerGroup.self, DockerImageGroup.self,
       DockerBuilderGroup.self,
       DockerVolumeGroup.self, DockerNetworkGroup.self, DockerSystemGroup.self, DockerInfo.self, DockerVersion.self,
     ])

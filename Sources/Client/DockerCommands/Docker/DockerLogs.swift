@@ -24,14 +24,21 @@ struct DockerLogs: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let (found, options) = try await ContainerIndex.connected { (try $0.find(container), $0.options) }
+    let (found, earlier, options) = try await ContainerIndex.connected { index in
+      let found = try index.find(container)
+      return (found, index.earlierIDs(of: found), index.options)
+    }
     var request = Warren_V1_ServiceLogsRequest()
-    request.task = found.task.id.rawValue
     let end = until.map { Timestamp(wire: $0) }
-    request.follow = follow && !found.isAtRest && end.map { .now < $0 } ?? true
     if let count = UInt32(tail) { request.tail = count }
     if let since { request.since = since }
     let printer = LogPrinter(format: .table, timestamps: timestamps, prefix: false, until: end)
+    for id in earlier where !request.hasTail {
+      request.task = id.rawValue
+      _ = try await unlessMissing { [request] in try await printer.print(request, options) }
+    }
+    request.task = found.task.id.rawValue
+    request.follow = follow && !found.isAtRest && end.map { .now < $0 } ?? true
     guard request.follow, let end else { return try await printer.print(request, options) }
     do {
       // The extra second lets the last lines arrive.

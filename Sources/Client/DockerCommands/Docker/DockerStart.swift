@@ -81,8 +81,21 @@ extension ContainerIndex {
           + "to keep a container's files, run it with -d")
       var wait = VerdictWait(for: [service], client, options)
       wait.request.untilStarted = true
-      try await wait.wait()
+      do { try await wait.wait() } catch {
+        await abandonStart(of: service, after: error)
+        throw error
+      }
     }
+  }
+
+  /// Stops a service whose start has failed and is still being tried. Docker never starts such a container later.
+  func abandonStart(of service: Warren_V1_Service, after error: any Error) async {
+    guard (error as? WarrenError)?.code != .cancelled,
+      let tasks = try? await client.allTasks(service: service.id, currentOnly: true, options.callOptions),
+      tasks.contains(where: { !$0.status.state.isTerminal && $0.status.state != .running })
+    else { return }
+    _ = try? await ServiceControlCall(client: client, options: options, untilStarted: true)
+      .run(.stop, on: [service.spec.name], grace: nil, signal: "")
   }
 
   private static let noteOnAnonymousVolumes = " and anonymous volumes ('warren volume list --deleted' has the old ones)"

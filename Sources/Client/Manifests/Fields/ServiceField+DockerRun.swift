@@ -26,7 +26,7 @@ extension ServiceField {
     value("stop-timeout", "n", "Seconds between the stop signal and SIGKILL (default: 10).", \.task.container.stopGrace)
     {
       // Docker's -1 means no limit, and becomes the longest time that managers accept.
-      .seconds($0 == "-1" ? 24 * 3600 : try NumberText.count($0))
+      $0 == "-1" ? ContainerSpec.longestStopGrace : .seconds(try NumberText.count($0))
     },
     repeated("security-opt", "option", "no-new-privileges, seccomp=unconfined, apparmor=PROFILE, and the like.") {
       switch SecurityOptionText.canonical($0).keyAndValue {

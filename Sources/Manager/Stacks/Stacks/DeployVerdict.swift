@@ -377,7 +377,9 @@ extension ClusterTask {
   fileprivate var retryHint: String { "run it again with 'warren service update \(serviceName) --force'" }
 
   fileprivate var givenUpText: String {
-    "failed and its restart policy allows no further attempt; \(status.message); \(logsHint), \(retryHint)"
+    // A forced update would discard the files that the container has kept.
+    let retry = spec.followsCompose ? "run it again with 'warren service start \(serviceName)'" : retryHint
+    return "failed and its restart policy allows no further attempt; \(status.message); \(logsHint), \(retry)"
   }
 
   fileprivate var delayText: String {

@@ -2,7 +2,7 @@ import ClusterModel
 import Containerd
 import NIOConcurrencyHelpers
 
-/// Gives `cp` access to the files of a stopped task. It creates a container that is never started, so that `cp` sees
+/// Gives `cp` access to the files of a task that is stopped or has exited. It creates a container that is never started, so that `cp` sees
 /// the same mounts as the running task would.
 ///
 /// That container uses the id of the task's next attempt. So it is not removed as a leftover, except after a crash.
@@ -24,12 +24,15 @@ final class StoppedTaskAccess: Sendable {
   func suspend() async throws { try await gate.enter() }
 
   func resume(with machine: TaskMachine, after removal: Task<Void, Never>?) {
-    let isStopped = machine.phase == .waiting && machine.record.status.isStopped
+    let hasExited =
+      [.waiting, .ended].contains(machine.phase) && machine.record.status.lastExit != nil && machine.isWanted
+      && machine.container.task.retainsFiles
+    let isStopped = hasExited || machine.phase == .waiting && machine.record.status.isStopped
     stopped.withLockedValue { $0 = isStopped ? Stopped(container: machine.container, removal: removal) : nil }
     gate.leave()
   }
 
-  /// - Returns: false, without calling `body`, when the task is not stopped.
+  /// - Returns: false, without calling `body`, when the task has a container, or keeps no files.
   func withContainer(_ body: (_ id: String) async throws -> Void) async throws -> Bool {
     try await gate.enter()
     defer { gate.leave() }
