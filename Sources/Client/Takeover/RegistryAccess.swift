@@ -54,7 +54,8 @@ struct RegistryAccess {
   /// What the owner still has to do for pulls to work as they do with Docker.
   var proxyAdvice: String? {
     let path = "\(etc)/warren/proxy.env"
-    guard proxyVariables.contains(where: { !$0.hasPrefix("NO_") }), !path.isExistingPath else { return nil }
+    let isWritten = (try? String(contentsOfFile: path, encoding: .utf8))?.contains(/(?im)^https?_proxy=./) ?? false
+    guard proxyVariables.contains(where: { !$0.hasPrefix("NO_") }), !isWritten else { return nil }
     // Docker masks a password in these values.
     return
       "Docker pulls through a proxy; write \(proxyVariables.joined(separator: " ")) into \(path), one on each line "

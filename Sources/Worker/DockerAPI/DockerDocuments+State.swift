@@ -42,7 +42,8 @@ extension DockerDocuments {
       "Status": status(of: task), "Running": isListed(task), "Restarting": isRestarting(task),
       "Paused": false, "Dead": false,
     ]
-    state["StartedAt"] = task.status.since.rfc3339Nano
+    // The start of a container that has ended is not recorded, but it must not lie after the end.
+    state["StartedAt"] = (isUp(task) ? task.status.since : exit?.at ?? task.status.since).rfc3339Nano
     state["FinishedAt"] = exit?.at.rfc3339Nano ?? Timestamp.dockerNever
     state["ExitCode"] = isUp(task) ? 0 : Int(exit?.code ?? 0)
     state["OOMKilled"] = !isUp(task) && exit?.cause == .outOfMemory

@@ -38,12 +38,23 @@ struct Filters: Sendable {
       switch key {
       case "id": document.attributes[key, default: [document.id]].contains { wanted.contains(where: $0.hasPrefix) }
       case "name":
-        document.attributes[key, default: [document.name]].contains { name in wanted.contains { name.contains($0) } }
+        document.attributes[key, default: [document.name]].contains { name in
+          wanted.contains { Self.name(name, matches: $0) }
+        }
       case "label":
         wanted.allSatisfy { label in document.labels.contains { label == $0.key || label == "\($0.key)=\($0.value)" } }
       default: document.attributes[key]?.contains(where: wanted.contains) ?? false
       }
     }
+  }
+
+  /// Docker takes a regular expression, with or without the name's leading slash. Only its anchors count here, because
+  /// a container could stall the daemon with a pattern that backtracks.
+  private static func name(_ name: String, matches pattern: String) -> Bool {
+    let (isAtStart, isAtEnd) = (pattern.hasPrefix("^") || pattern.hasPrefix("/"), pattern.hasSuffix("$"))
+    let text = pattern.trimmingPrefix("^").trimmingPrefix("/?").trimmingPrefix("/").dropLast(isAtEnd ? 1 : 0)
+    if isAtStart { return isAtEnd ? name == text : name.hasPrefix(text) }
+    return isAtEnd ? name.hasSuffix(text) : name.contains(text)
   }
 }
 

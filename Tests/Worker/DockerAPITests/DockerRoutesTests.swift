@@ -226,6 +226,10 @@ import Testing
       #expect(value("/containers/\(name)/json", "Name") == "/shop-web-1")
     }
     #expect(value("/containers/json", "0.Id", ["filters": #"{"id": ["t1"], "name": ["shop_web"]}"#]) == id)
+    for (pattern, isFound) in [("^/shop-web-1$", true), ("^/?shop-web", true), ("^web", false), ("shop-web$", false)] {
+      let found = value("/containers/json", "0.Id", ["filters": #"{"id": ["t1"], "name": ["\#(pattern)"]}"#])
+      #expect((found == id) == isFound, "\(pattern)")
+    }
     let image = try #require(value("/containers/t1/json", "Image"))
     #expect(value("/images/\(image.dropFirst("sha256:".count))/json", "RepoTags.0") == "web:1")
   }

@@ -73,20 +73,33 @@ package struct ImageBuilder {
   }
 
   /// What would keep this machine from building the services once Docker is gone.
-  package static func obstaclesWithoutDocker(toBuilding services: [DeclaredService]) async -> [String] {
+  /// - Parameters:
+  ///   - others: the names of further services that run a build, whose Compose files are not at hand.
+  ///   - isOnlyInDocker: whether Docker has an image that came from no registry.
+  package static func obstaclesWithoutDocker(
+    toBuilding services: [DeclaredService], and others: [String], isOnlyInDocker: (String) async -> Bool
+  ) async -> [String] {
     let jobs = services.compactMap { service in
       service.build.flatMap {
         try? BuildJob($0, of: service.spec.name, name: service.builderName, flags: [], variables: [:])
       }
     }
-    if jobs.isEmpty { return [] }
+    let names = jobs.map(\.subject) + others
+    if names.isEmpty { return [] }
     guard let tool = BuildahStore.installed.first.map(BuildahTool.init) else {
-      return ["only Docker can build \(jobs.map(\.subject).joined(separator: ", ")); run 'apt-get install buildah'"]
+      return ["only Docker can build \(names.joined(separator: ", ")); run 'apt-get install buildah'"]
     }
     var obstacles: [String] = []
     for job in jobs {
-      guard let lack = try? await tool.missingFeature(for: job) else { continue }
-      obstacles.append("only Docker can build \(job.subject): \(lack.problem); \(lack.remedy)")
+      if let lack = try? await tool.missingFeature(for: job) {
+        obstacles.append("only Docker can build \(job.subject): \(lack.problem); \(lack.remedy)")
+      }
+      for base in job.bases where !jobs.contains(where: { $0.name == base }) {
+        guard await isOnlyInDocker("\(base)"), await !tool.has(base) else { continue }
+        obstacles.append(
+          "only Docker has \(base), the base of \(job.subject); run 'docker save -o base.tar \(base) && "
+            + "\(tool.program) pull docker-archive:base.tar'")
+      }
     }
     return obstacles
   }

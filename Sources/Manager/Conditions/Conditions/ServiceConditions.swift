@@ -251,12 +251,16 @@ struct ServiceConditions {
   }
 
   private func refusedWrite() -> Condition? {
-    let affected = running(withWarning: TaskStatus.refusedWriteWarning)
+    let lastRun = view.runs(ofService: service.id).filter { !$0.isOneOff && $0.status.state.isTerminal }
+      .max { $0.meta.createdAt < $1.meta.createdAt }
+    let affected =
+      running(withWarning: TaskStatus.refusedWriteWarning)
+      + [lastRun].compactMap(\.self).filter { $0.status.warnings.contains(TaskStatus.refusedWriteWarning) }
+    let dismissal = service.spec.schedule == nil ? "; to dismiss this: warren service restart \(name)" : ""
     if affected.isEmpty { return nil }
     return condition(
       "docker-write-refused", .warning, "tried to make a change through Docker's socket, which is read-only", affected,
-      next: "'\(listTasks)' has the request; turn that feature off or replace the tool; "
-        + "to dismiss this: warren service restart \(name)",
+      next: "'\(listTasks)' has the request; turn that feature off or replace the tool\(dismissal)",
       incident: nil)
   }
 

@@ -36,6 +36,18 @@ struct DockerRemovalTests {
     #expect(DockerRemoval.need(of: spec, dockerRoot: "/docker")?.hasPrefix("s_a mounts") == true)
   }
 
+  @Test(
+    arguments: [
+      ("image: containrrr/watchtower, environment: {DOCKER_HOST: 'tcp://proxy:2375'}", "warren stack update"),
+      ("image: amir20/dozzle, environment: {DOCKER_HOST: 'tcp://proxy:2375'}", nil),
+      ("image: google/cadvisor, volumes: ['/var/run:/var/run']", "in /var/run"),
+      ("image: own, volumes: ['/var/run:/var/run']", nil),
+    ] as [(String, String?)])
+  func `A known tool that reaches Docker in another way gets a verdict`(service: String, advice: String?) throws {
+    let need = DockerRemoval.need(of: try #require(try read(service).services.first).spec, dockerRoot: "/docker")
+    #expect(need.map { $0.contains(advice ?? "") } == advice.map { _ in true })
+  }
+
   @Test func `The manual has each tool's verdict`() throws {
     let root = try #require(#filePath.split(separator: "/Tests/").first)
     let rows = try String(contentsOfFile: "\(root)/docs/reference/docker-api.md", encoding: .utf8).split(

@@ -34,6 +34,7 @@ printf 'FROM outside.test:5000/app:1\nCOPY --link index.html /www/\n' >"$PROJECT
 echo one >"$PROJECT/site/index.html"
 check "Docker runs the project" in_project docker-compose up -d
 dock create --name forgotten box:1 >/dev/null
+dock run --rm -v photos:/data --entrypoint sh box:1 -c 'echo one >/data/photo'
 require "Warren starts beside it" warren_start
 ask() { in_project "DPKG_ADMINDIR=$MACHINE/dpkg" "$WARREN" takeover --all "$@" >"$log/answer" 2>&1 || ! cat "$log/answer"; }
 answer_has() { sed -n '/Docker be removed/,$p' "$log/answer" | grep -F "$1" || ! cat "$log/answer"; }
@@ -45,7 +46,7 @@ check "without writing it" test ! -e "$hosts_file"
 check "and answers" answer_has 'afterwards? Not yet'
 foreseen=$(sed -n '/Docker be removed/,$p' "$log/answer" | grep '^  ' | sort)
 check "the takeover" ask
-for line in "warren takeover forgotten" "shop_monitor: Beszel" "docker_logs: true" "'warren backup add'" \
+for line in "warren takeover forgotten" "the volumes photos;" "shop_monitor: Beszel" "docker_logs: true" "'warren backup add'" \
   "only Docker can build shop_site; run 'apt-get install buildah'"; do
   check "says: $line" answer_has "$line"
 done
@@ -55,17 +56,27 @@ check "which is a condition" eventually 30 refuses 1 docker-write-refused on_hos
 
 echo "  -- the owner follows the advice"
 dock rm forgotten >/dev/null
+dock volume rm photos >/dev/null
 sed -i -e '/backup:/d' -e 's/beszel-agent/&, x-warren: {docker_logs: true}/' "$PROJECT/compose.yaml"
 check "the tools are changed" compose up -d --remove-orphans
 on_host umount /usr/bin/buildah
 check "with Buildah, the question" ask
 check "finds what it cannot build" answer_has 'leave --link out'
 sed -i 's/--link //' "$PROJECT/site/Dockerfile"
+dock tag box:1 own-base:1
+sed -i.kept 's/^FROM .*/FROM own-base:1/' "$PROJECT/site/Dockerfile"
+check "with a base that was made by hand, the question" ask
+check "names it" answer_has 'only Docker has docker.io/library/own-base:1'
+mv "$PROJECT/site/Dockerfile"{.kept,}
 check "a dry run" ask --dry-run
 check "says yes" answer_has "Yes, but that ends 'warren takeover --undo'"
 check "without the command" finds_nothing grep apt-get "$log/answer"
 check "the question" ask
 check "gets the command" answer_has '  apt-mark manual containerd runc && apt-get remove docker.io'
+mv "$PROJECT/compose.yaml"{,.kept}
+check "without the project's file, the question" ask
+check "says which build it has not checked" answer_has 'whether Buildah can build shop_site'
+mv "$PROJECT/compose.yaml"{.kept,}
 
 echo "  -- without Docker"
 in_machine pkill -x dockerd
