@@ -52,8 +52,8 @@ package struct FollowDeploy {
     _ stack: FollowSite.Stack, changed: Set<String>, _ survey: StackSurvey,
     _ deploy: (DeployRequest) async throws -> Void
   ) async throws -> Warren_V1_FollowReport.Result {
-    // Until the files have been read, a fix may be in any file below the project.
-    var inputs = [stack.source.directory.realPath]
+    // Until the files have been read, a fix may be in any file, such as one that the project includes.
+    var inputs = [checkout.path]
     var mounted: Set<String> = []
     do {
       let set = try Self.read(stack)
@@ -64,11 +64,11 @@ package struct FollowDeploy {
       var request = DeployRequest(documents: set, ignoresUnsupported: stack.source.ignoresUnsupported, prunes: true)
       request.intent.builds = true
       request.intent.follows = true
-      request.rehearses = options.rehearses
+      request.rehearses = options.rehearses && options.forcedStack != stack.name
       // A container keeps a mounted file that git has replaced, and few programs read their configuration again.
       for service in set.services {
         let mounts = set.mounts(of: service, in: checkout.path)
-        let files = changed.filter { file in mounts.contains(where: file.isWithin) }
+        let files = changed.filter { file in mounts.contains(where: file.overlaps) }
         if !files.isEmpty { request.recreatedServices.insert(service.spec.name) }
         mounted.formUnion(files)
       }

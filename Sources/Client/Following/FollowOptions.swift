@@ -4,9 +4,11 @@ import ProgramSupport
 
 /// The options of a pass, which its timer and each of its deploys get again.
 package struct FollowOptions: Sendable {
-  let rehearses: Bool
+  var rehearses: Bool
   /// A shell command that runs its last argument, with more variables.
-  let wrapper: String?
+  var wrapper: String?
+  /// A stack to deploy without a rehearsal, even if its commit has failed.
+  package var forcedStack: String?
   let client: ClientSettings
 
   package init(rehearses: Bool, wrapper: String?, client: ClientSettings) {
@@ -15,10 +17,20 @@ package struct FollowOptions: Sendable {
     self.client = client
   }
 
+  /// Adds the options that the checkout's timer was enabled with.
+  func inheriting(from follower: Follower?) -> FollowOptions {
+    guard let follower else { return self }
+    var options = self
+    options.rehearses = rehearses || follower.rehearses
+    if wrapper == nil, !follower.wrapper.isEmpty { options.wrapper = follower.wrapper }
+    return options
+  }
+
   /// The command line of a pass with these options.
   func command(for checkout: String, program: String = "/proc/self/exe".realPath) -> [String] {
     let values = [
-      ("--wrap", wrapper), ("--socket", client.socket.map(Checkout.absolute)), ("--manager", client.manager),
+      ("--wrap", wrapper), ("--deploy", forcedStack), ("--socket", client.socket.map(Checkout.absolute)),
+      ("--manager", client.manager),
       ("--context", client.context), ("--timeout", client.timeout.map { DurationText.format($0) }),
     ]
     return [program, "stack", "follow", checkout] + (rehearses ? ["--rehearse"] : [])

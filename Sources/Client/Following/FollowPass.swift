@@ -17,10 +17,10 @@ package struct FollowPass {
   package init(_ checkout: Checkout, _ options: FollowOptions, isDryRun: Bool, _ client: WarrenClient) async throws {
     try checkout.requireOwner()
     self.checkout = checkout
-    self.options = options
     self.isDryRun = isDryRun
     git = Git(checkout: checkout, timeout: options.client.timeout ?? .seconds(300))
     site = try await FollowSite(checkout.path, client, options.client)
+    self.options = options.inheriting(from: site.follower)
   }
 
   package func run() async throws {
@@ -31,6 +31,10 @@ package struct FollowPass {
     // A merge must not change the files under a deploy that a killed pass has left running.
     try await CheckoutLock(.deploy, of: checkout).take()
     let (stacks, writablePaths) = try await site.read()
+    if let name = options.forcedStack, !stacks.contains(where: { $0.name == name }) {
+      throw WarrenError(
+        .notFound, "stack \(name.quoted) was not deployed from \(checkout.path); see: warren stack list")
+    }
     let access = WriteAccess(owner: checkout.owner, writablePaths: writablePaths)
     var survey = try await StackSurvey(at: update(access), git, access, options)
     var results: [Warren_V1_FollowReport.Result] = []
@@ -42,7 +46,8 @@ package struct FollowPass {
         Terminal.safeLine("Stack \(stack.name) is skipped, because it is \(reason); a deploy by hand resumes it")
       case .stillFailed(let failure):
         Terminal.warn(
-          "stack \(stack.name) waits for a fix or a deploy by hand: commit \(failure.commit): \(failure.reason)")
+          "stack \(stack.name) waits for a fix, or for --deploy \(stack.name): commit \(failure.commit): \(failure.reason)"
+        )
       case .refused(let kind, let reason):
         Terminal.safeNote("error: stack \(stack.name) is not deployed: \(reason)")
         results.append(stack.result(at: survey.target, failure: (kind, reason)))

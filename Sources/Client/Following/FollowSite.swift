@@ -32,6 +32,8 @@ struct FollowSite {
     self.node = node
   }
 
+  var follower: Follower? { nodes.first { $0.id == node }?.followers.first { $0.checkout == checkout } }
+
   /// The stacks that an administrator has deployed from the checkout, and the paths that containers can write.
   func read() async throws -> (stacks: [Stack], writablePaths: [String: String]) {
     let request = Warren_V1_ListStacksRequest.with { $0.nodeID = node.rawValue }
@@ -42,11 +44,13 @@ struct FollowSite {
     return (stacks, answer.writablePaths)
   }
 
-  func record(_ change: Warren_V1_FollowCheckoutRequest.OneOf_Change) async throws {
+  func record(_ change: Warren_V1_FollowCheckoutRequest.OneOf_Change, with options: FollowOptions? = nil) async throws {
     let request = Warren_V1_FollowCheckoutRequest.with {
       $0.nodeID = node.rawValue
       $0.checkout = checkout
       $0.change = change
+      $0.rehearse = options?.rehearses ?? false
+      $0.wrapper = options?.wrapper ?? ""
     }
     _ = try await client.call { try await $0.followCheckout(request, options: settings.callOptions) }
   }

@@ -23,6 +23,9 @@ enum FollowStep: Equatable {
     /// The files that have changed since the commit that failed; nil if git does not know that commit.
     var changedSinceFailure: Set<String>?
     var missingFile: String?
+    /// An override file that a commit has added beside the stack's files.
+    var newOverride: String?
+    var isForced = false
     /// Who else can write one of its Compose files.
     var writeProblem: String?
   }
@@ -31,14 +34,19 @@ enum FollowStep: Equatable {
     let source = facts.source
     let inputs = source.inputs + facts.otherInputs + (source.failure?.inputs ?? [])
     func concernsStack(_ paths: Set<String>?) -> Bool {
-      paths?.contains { path in inputs.contains(where: path.isWithin) } ?? true
+      // git reports a submodule as one path, which lies above the inputs in it.
+      paths?.contains { path in inputs.contains(where: path.overlaps) } ?? true
     }
     if !facts.hold.isEmpty {
       self = .held(facts.hold)
     } else if let file = facts.missingFile {
       self = .refused(.filesGone, reason: "\(file) has gone; deploy the stack by hand from its new files, or delete it")
+    } else if let file = facts.newOverride {
+      self = .refused(.filesGone, reason: "\(file) is new; deploy the stack by hand once, with or without it")
     } else if let problem = facts.writeProblem {
       self = .refused(.writable, reason: problem)
+    } else if facts.isForced {
+      self = .deploy(changed: facts.changed)
     } else if let failure = source.failure, failure.isFinal, !source.isUnfinished {
       self = concernsStack(facts.changedSinceFailure) ? .deploy(changed: facts.changed) : .stillFailed(failure)
     } else {

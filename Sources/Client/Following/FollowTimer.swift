@@ -30,7 +30,7 @@ package enum FollowTimer {
     }
     let command = options.command(for: checkout.path)
     let unit = hasSystemd ? try await start(command, of: checkout, every: interval) : nil
-    try await site.record(.enable(interval.wire))
+    try await site.record(.enable(interval.wire), with: options)
     if let unit {
       Terminal.safeLine("✓ Following \(checkout.path) every \(DurationText.format(interval)), as \(owner.name)")
       Terminal.safeLine("  Stacks: \(stacks.map(\.name).abridgedList.orDash)")
@@ -46,7 +46,6 @@ package enum FollowTimer {
   /// - Parameter checkout: its absolute path. It need not exist any more.
   package static func disable(_ checkout: String, _ settings: ClientSettings, _ client: WarrenClient) async throws {
     let site = try await FollowSite(checkout, client, settings)
-    let isKnown = site.nodes.contains { $0.id == site.node && $0.followers.contains { $0.checkout == checkout } }
     let unit = hasSystemd ? try await unit(of: checkout) : nil
     if let unit, access(dropIn(of: "\(unit).timer"), F_OK) == 0 {
       try requireRoot("--disable")
@@ -57,7 +56,7 @@ package enum FollowTimer {
       }
       try await systemctl("daemon-reload")
       try? await systemctl("reset-failed", "\(unit).service")
-    } else if !isKnown {
+    } else if site.follower == nil {
       throw WarrenError(.notFound, "\(checkout) is not followed on node \(site.node); check the path")
     }
     try await site.record(.disable(true))

@@ -49,7 +49,9 @@ struct Git: Sendable {
     try Data(target.id.utf8).write(to: URL(filePath: mergeMarker))
     let flags = ["--quiet", "--ff-only", "--no-overwrite-ignore", "--no-autostash"]
     let exit = try await attempt(["merge"] + flags + [target.id], to: "merge")
-    if exit.status != nil { unlink(mergeMarker) }
+    // A merge that could not write one file has written the others.
+    let isPartial = exit.errors.contains(/unable to (unlink|create)|cannot create directory/)
+    if exit.status != nil, exit.succeeded || !isPartial { unlink(mergeMarker) }
     if !exit.succeeded { throw failure(to: "merge", exit.errors) }
   }
 

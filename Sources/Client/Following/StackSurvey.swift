@@ -30,6 +30,18 @@ struct StackSurvey {
     facts.missingFile = source.composeFiles.first {
       !tracked.contains($0) && (changed.contains($0) || Glibc.access($0, F_OK) != 0)
     }
+    if let first = source.composeFiles.first, let dot = first.lastIndex(of: ".") {
+      let overrides = ["yaml", "yml"].map { "\(first[..<dot]).override.\($0)" }
+      let added = overrides.filter { changed.contains($0) && tracked.contains($0) && !source.composeFiles.contains($0) }
+      // One that the last deploy has seen and left out stays left out.
+      if let file = added.first, (try? await git.trackedPaths(at: source.commit))?.contains(file) == false {
+        facts.newOverride = file
+      }
+    }
+    facts.isForced = options.forcedStack == stack.name
+    if !source.contentCommit.isEmpty, let stale = await paths(changedSince: source.contentCommit) {
+      facts.changed?.formUnion(stale.subtracting(source.composeFiles))
+    }
     if let failure = source.failure { facts.changedSinceFailure = await paths(changedSince: failure.commit) }
     if source.failure != nil || source.isUnfinished, case .deploy = FollowStep(facts) {
       // Containers may hold the files of any commit since the last good one, even of one that was reverted.

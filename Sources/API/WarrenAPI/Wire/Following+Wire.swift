@@ -11,6 +11,7 @@ extension StackSource {
     inputs = wire.inputs
     variables = wire.variables
     commit = wire.commit
+    contentCommit = wire.contentCommit
     isUnfinished = wire.unfinished
     wasRolledBack = wire.rolledBack
     if wire.hasFailure { failure = FollowFailure(wire: wire.failure) }
@@ -28,6 +29,7 @@ extension StackSource {
       $0.inputs = inputs
       $0.variables = variables
       $0.commit = commit
+      $0.contentCommit = contentCommit
       $0.unfinished = isUnfinished
       $0.rolledBack = wasRolledBack
       if let failure { $0.failure = failure.wire }
@@ -59,6 +61,8 @@ extension Follower {
   package init(wire: Warren_V1_Follower) {
     self.init(checkout: wire.checkout, lastPassAt: Timestamp(wire: wire.lastPassAt))
     if wire.hasInterval { interval = Duration(wire: wire.interval) }
+    rehearses = wire.rehearse
+    wrapper = wire.wrapper
     if wire.hasProblemSince {
       problem = Problem(wire.problem, isOfFetch: wire.fetchFailed, since: Timestamp(wire: wire.problemSince))
     }
@@ -68,6 +72,8 @@ extension Follower {
     .with {
       $0.checkout = checkout
       if let interval { $0.interval = interval.wire }
+      $0.rehearse = rehearses
+      $0.wrapper = wrapper
       $0.lastPassAt = lastPassAt.wire
       guard let problem else { return }
       $0.problem = problem.reason

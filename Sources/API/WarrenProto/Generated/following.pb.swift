@@ -106,6 +106,12 @@ package nonisolated struct Warren_V1_StackSource: @unchecked Sendable {
   /// Clears the value of `failure`. Subsequent reads from it will return its default value.
   package mutating func clearFailure() {_uniqueStorage()._failure = nil}
 
+  /// Containers may still have the mounted files and builds of this commit, because a deploy by hand does not renew them.
+  package var contentCommit: String {
+    get {_storage._contentCommit}
+    set {_uniqueStorage()._contentCommit = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -243,6 +249,11 @@ package nonisolated struct Warren_V1_Follower: Sendable {
   /// Clears the value of `problemSince`. Subsequent reads from it will return its default value.
   package mutating func clearProblemSince() {self._problemSince = nil}
 
+  /// The options that its timer was enabled with. Every pass has them.
+  package var rehearse: Bool = false
+
+  package var wrapper: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -351,6 +362,11 @@ package nonisolated struct Warren_V1_FollowCheckoutRequest: Sendable {
     set {change = .report(newValue)}
   }
 
+  /// With enable; see Follower.
+  package var rehearse: Bool = false
+
+  package var wrapper: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Change: Equatable, Sendable {
@@ -428,7 +444,7 @@ fileprivate nonisolated let _protobuf_package = "warren.v1"
 
 nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackSource"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}checkout\0\u{1}directory\0\u{3}compose_files\0\u{3}env_files\0\u{1}profiles\0\u{3}ignore_unsupported\0\u{1}inputs\0\u{1}variables\0\u{1}commit\0\u{1}unfinished\0\u{3}rolled_back\0\u{1}failure\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}checkout\0\u{1}directory\0\u{3}compose_files\0\u{3}env_files\0\u{1}profiles\0\u{3}ignore_unsupported\0\u{1}inputs\0\u{1}variables\0\u{1}commit\0\u{1}unfinished\0\u{3}rolled_back\0\u{1}failure\0\u{3}content_commit\0")
 
   fileprivate class _StorageClass {
     var _nodeID: String = String()
@@ -444,6 +460,7 @@ nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobu
     var _unfinished: Bool = false
     var _rolledBack: Bool = false
     var _failure: Warren_V1_FollowFailure? = nil
+    var _contentCommit: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -467,6 +484,7 @@ nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobu
       _unfinished = source._unfinished
       _rolledBack = source._rolledBack
       _failure = source._failure
+      _contentCommit = source._contentCommit
     }
   }
 
@@ -498,6 +516,7 @@ nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobu
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._unfinished) }()
         case 12: try { try decoder.decodeSingularBoolField(value: &_storage._rolledBack) }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
+        case 14: try { try decoder.decodeSingularStringField(value: &_storage._contentCommit) }()
         default: break
         }
       }
@@ -549,6 +568,9 @@ nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._failure {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
       } }()
+      if !_storage._contentCommit.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._contentCommit, fieldNumber: 14)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -571,6 +593,7 @@ nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobu
         if _storage._unfinished != rhs_storage._unfinished {return false}
         if _storage._rolledBack != rhs_storage._rolledBack {return false}
         if _storage._failure != rhs_storage._failure {return false}
+        if _storage._contentCommit != rhs_storage._contentCommit {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -645,7 +668,7 @@ nonisolated extension Warren_V1_FollowFailure.Kind: SwiftProtobuf._ProtoNameProv
 
 nonisolated extension Warren_V1_Follower: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Follower"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}checkout\0\u{1}interval\0\u{3}last_pass_at\0\u{1}problem\0\u{3}fetch_failed\0\u{3}problem_since\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}checkout\0\u{1}interval\0\u{3}last_pass_at\0\u{1}problem\0\u{3}fetch_failed\0\u{3}problem_since\0\u{1}rehearse\0\u{1}wrapper\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -659,6 +682,8 @@ nonisolated extension Warren_V1_Follower: SwiftProtobuf.Message, SwiftProtobuf._
       case 4: try { try decoder.decodeSingularStringField(value: &self.problem) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.fetchFailed) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._problemSince) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.rehearse) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.wrapper) }()
       default: break
       }
     }
@@ -687,6 +712,12 @@ nonisolated extension Warren_V1_Follower: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._problemSince {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     } }()
+    if self.rehearse != false {
+      try visitor.visitSingularBoolField(value: self.rehearse, fieldNumber: 7)
+    }
+    if !self.wrapper.isEmpty {
+      try visitor.visitSingularStringField(value: self.wrapper, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -697,6 +728,8 @@ nonisolated extension Warren_V1_Follower: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.problem != rhs.problem {return false}
     if lhs.fetchFailed != rhs.fetchFailed {return false}
     if lhs._problemSince != rhs._problemSince {return false}
+    if lhs.rehearse != rhs.rehearse {return false}
+    if lhs.wrapper != rhs.wrapper {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -828,7 +861,7 @@ nonisolated extension Warren_V1_StackSummary: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_FollowCheckoutRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".FollowCheckoutRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}checkout\0\u{1}enable\0\u{1}disable\0\u{1}report\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}checkout\0\u{1}enable\0\u{1}disable\0\u{1}report\0\u{1}rehearse\0\u{1}wrapper\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -872,6 +905,8 @@ nonisolated extension Warren_V1_FollowCheckoutRequest: SwiftProtobuf.Message, Sw
           self.change = .report(v)
         }
       }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.rehearse) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.wrapper) }()
       default: break
       }
     }
@@ -903,6 +938,12 @@ nonisolated extension Warren_V1_FollowCheckoutRequest: SwiftProtobuf.Message, Sw
     }()
     case nil: break
     }
+    if self.rehearse != false {
+      try visitor.visitSingularBoolField(value: self.rehearse, fieldNumber: 6)
+    }
+    if !self.wrapper.isEmpty {
+      try visitor.visitSingularStringField(value: self.wrapper, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -910,6 +951,8 @@ nonisolated extension Warren_V1_FollowCheckoutRequest: SwiftProtobuf.Message, Sw
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.checkout != rhs.checkout {return false}
     if lhs.change != rhs.change {return false}
+    if lhs.rehearse != rhs.rehearse {return false}
+    if lhs.wrapper != rhs.wrapper {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

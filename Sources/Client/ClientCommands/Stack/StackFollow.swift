@@ -11,7 +11,8 @@ struct StackFollow: AsyncParsableCommand {
       "warren stack follow /srv/apps --dry-run", "sudo warren stack follow /srv/apps --enable --rehearse",
       "warren stack follow /srv/apps --wrap 'sops exec-env secrets.env'",
       note: "A pass runs as the checkout's owner. It fetches, merges fast-forward, and deploys the changed stacks that "
-        + "were once deployed by hand from there. Whoever can push to the branch is root on every node."))
+        + "were once deployed by hand from there. It keeps the --rehearse and --wrap of --enable. "
+        + "Whoever can push to the branch is root on every node."))
 
   @Argument(help: ArgumentHelp("The top of the checkout.", valueName: "dir"), completion: .directory)
   var directory: String
@@ -25,6 +26,9 @@ struct StackFollow: AsyncParsableCommand {
     )
   )
   var wrap: String?
+  @Option(
+    help: ArgumentHelp("Deploy this stack without a rehearsal, even if its commit has failed.", valueName: "stack"))
+  var deploy: String?
   @Flag(help: "Fetch, and show which commits and stacks a pass would take.") var dryRun = false
   // A pass runs each of its deploys with this option, in a process under the wrapper.
   @Option(help: .private) var only: String?
@@ -34,6 +38,7 @@ struct StackFollow: AsyncParsableCommand {
     if [enable, disable, dryRun].count(where: \.self) > 1 {
       throw ValidationError("--enable, --disable and --dry-run exclude each other")
     }
+    if deploy != nil, enable || disable { throw ValidationError("--deploy is for one pass; leave it out") }
     if let every {
       guard enable else { throw ValidationError("--every needs --enable") }
       guard (Duration.seconds(60)...(.seconds(86_400))).contains(every) else {
@@ -51,8 +56,9 @@ struct StackFollow: AsyncParsableCommand {
       return try await options.withClient { try await FollowTimer.disable(Checkout.absolute(directory), settings, $0) }
     }
     let checkout = try Checkout(directory)
-    let following = FollowOptions(rehearses: rehearse, wrapper: wrap, client: settings)
-    try await options.withClient { client in
+    var following = FollowOptions(rehearses: rehearse, wrapper: wrap, client: settings)
+    following.forcedStack = deploy
+    try await options.withClient { [following] client in
       if enable { return try await FollowTimer.enable(checkout, every: every ?? .seconds(300), following, client) }
       guard let only else { return try await FollowPass(checkout, following, isDryRun: dryRun, client).run() }
       try await FollowDeploy(checkout, following, client).run(stack: only) { request in

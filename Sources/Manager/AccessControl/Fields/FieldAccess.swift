@@ -253,7 +253,7 @@ enum FieldAccess {
       caller digests previous_digests checkpoint commit changed_keys
     StackRollback: to from caller stopped keep replace
     StackSource: node_id checkout directory compose_files env_files profiles ignore_unsupported inputs variables commit
-      -unfinished -rolled_back -failure
+      -unfinished -rolled_back -failure -content_commit
     StackSummary: name commit follow hold -source -update_id
     StackUpdate: source stage services no_rehearsal caller changes backup_destination backup_time previous_deploy fault
       ~last_lines serving start_time no_copy had_outage

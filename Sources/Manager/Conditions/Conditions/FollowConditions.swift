@@ -48,18 +48,18 @@ enum FollowConditions {
       failure.kind != .outage || hasLasted(since: failure.since, follower, inputs)
     else { return nil }
     let commit = "commit \(failure.commit) (\(failure.subject))"
-    let byHand = "deploy by hand on node \(source.node): \(source.deployCommand(ofStack: stack.name))"
     let pass = "run on node \(source.node): warren stack follow \(source.checkout.shellWord)"
+    let byHand = "to deploy it without a rehearsal, \(pass) --deploy \(stack.name)"
     let (kind, summary, nextStep) =
       switch failure.kind {
-      case .failed: ("follow-deploy-failed", "\(commit) has failed in stack \(stack.name)", "push a fix, or \(byHand)")
+      case .failed: ("follow-deploy-failed", "\(commit) has failed in stack \(stack.name)", "push a fix; \(byHand)")
       case .notRehearsed:
         ("follow-not-rehearsed", "\(commit) cannot be rehearsed, so stack \(stack.name) does not have it", byHand)
       case .outage:
         ("follow-deploy-delayed", "\(commit) has not reached stack \(stack.name); each pass tries again", pass)
       case .filesGone:
         (
-          "follow-files-gone", "the files of stack \(stack.name) have gone at \(commit); it keeps running",
+          "follow-files-gone", "stack \(stack.name) has other Compose files or none at \(commit); it keeps running",
           "deploy it by hand from its new files, or run: warren stack delete \(stack.name)"
         )
       case .writable:

@@ -26,7 +26,12 @@ package enum Followers {
     var new: Follower? = old ?? Follower(checkout: request.checkout, lastPassAt: now)
     switch change {
     case .enable(let interval):
+      guard request.wrapper.utf8.count <= mostTextBytes else {
+        throw WarrenError.invalid("--wrap is too long", "it may have \(mostTextBytes) bytes", "put it into a script")
+      }
       new?.interval = Duration(wire: interval)
+      new?.rehearses = request.rehearse
+      new?.wrapper = request.wrapper
       new?.lastPassAt = now
     case .disable: new = nil
     case .report(let report):
@@ -65,6 +70,7 @@ package enum Followers {
       if failure.isFinal { source.isUnfinished = false }
     } else {
       source.commit = result.commit
+      source.contentCommit = ""
       source.failure = nil
       source.isUnfinished = false
     }
@@ -103,7 +109,7 @@ package enum Followers {
     case .failed: "\(failure.commit) failed"
     case .notRehearsed: "\(failure.commit) needs a deploy by hand"
     case .outage: "\(failure.commit) is tried again"
-    case .filesGone: "files have gone"
+    case .filesGone: "has other files"
     case .writable: "refused: others can write its files"
     }
   }

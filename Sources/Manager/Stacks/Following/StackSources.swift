@@ -63,6 +63,10 @@ package enum StackSources {
       stack.source?.isUnfinished = true
     } else if node != nil {
       stack.source = intent.hasSource ? StackSource(wire: intent.source) : nil
+      if let earlier = old.source, earlier.checkout == stack.source?.checkout {
+        let content = earlier.contentCommit.isEmpty ? earlier.commit : earlier.contentCommit
+        if content != stack.source?.commit { stack.source?.contentCommit = content }
+      }
     } else {
       stack.source?.wasRolledBack = false
     }

@@ -19,6 +19,9 @@ package struct Follower: Hashable, Sendable {
   package var checkout: String
   /// The time between passes; nil if no timer was enabled.
   package var interval: Duration?
+  /// The options that the timer was enabled with. A pass by hand has them too, so that it is no less careful.
+  package var rehearses = false
+  package var wrapper = ""
   package var lastPassAt: Timestamp
   /// Why the last pass could not update the checkout.
   package var problem: Problem?

@@ -16,6 +16,9 @@ package struct StackSource: Hashable, Sendable {
   package var variables: [String] = []
   /// The last commit that was deployed, or found to change nothing. Empty if it is unknown.
   package var commit = ""
+  /// An earlier commit whose mounted files and builds the containers may still have, because a deploy by hand does not
+  /// renew them. Empty if there is none.
+  package var contentCommit = ""
   /// Whether a later commit has been deployed, and its outcome is not known.
   package var isUnfinished = false
   /// Whether someone has rolled the stack back since the last deploy by hand.
@@ -30,15 +33,6 @@ package struct StackSource: Hashable, Sendable {
     self.checkout = checkout
     self.directory = directory
   }
-
-  /// The shell command that deploys the stack by hand, from the same files.
-  package func deployCommand(ofStack name: String) -> String {
-    func relative(_ path: String) -> String { String(path.trimmingPrefix("\(directory)/")) }
-    var words = ["warren", "stack", "deploy", name, "--build", "--prune"]
-    words += composeFiles.flatMap { ["-c", relative($0)] } + environmentFiles.flatMap { ["--env-file", relative($0)] }
-    words += profiles.flatMap { ["--profile", $0] } + (ignoresUnsupported ? ["--ignore-unsupported"] : [])
-    return "cd \(directory.shellWord) && \(words.map(\.shellWord).joined(separator: " "))"
-  }
 }
 
 /// Why a followed stack does not run the files of a commit.
@@ -49,6 +43,7 @@ package struct FollowFailure: Hashable, Sendable {
     case notRehearsed
     /// Something other than the change has failed, such as the network.
     case outage
+    /// A Compose file has gone, or an override file is new.
     case filesGone
     /// Another user or a container can write a Compose file.
     case writable

@@ -50,6 +50,7 @@ extension RandomModel {
     value.ignoresUnsupported = bool()
     value.inputs = texts()
     value.variables = texts()
+    value.contentCommit = text()
     value.commit = text()
     value.isUnfinished = bool()
     value.wasRolledBack = bool()
@@ -66,6 +67,8 @@ extension RandomModel {
   mutating func follower() -> Follower {
     var value = Follower(checkout: text(), lastPassAt: time())
     value.interval = optional { $0.duration() }
+    value.rehearses = bool()
+    value.wrapper = text()
     value.problem = optional { Follower.Problem($0.text(), isOfFetch: $0.bool(), since: $0.time()) }
     return value
   }

@@ -182,6 +182,23 @@ write proxy/secrets.env "$(base64 <<<TOKEN=third)"
 push "Change the secret"
 check "a change of its file" follow --wrap 'exec-env secrets.env'
 check "is deployed" serves 8002 token third
+check "a timer with the wrapper" follow --enable --wrap 'exec-env secrets.env'
+write proxy/secrets.env "$(base64 <<<TOKEN=fourth)"
+push "Change the secret again"
+check "lends it to a pass by hand" follow
+check "which sets the variable" serves 8002 token fourth
+write proxy/b.conf 7
+push "Change a file in a writable mount"
+on_host git -C /srv/apps pull --quiet
+check "after a pull and a deploy by hand" on_host env -C /srv/apps/proxy TOKEN=fourth "$WARREN" compose up -d
+check "a pass" follow
+check "delivers the mounted file" eventually 10 says 7 on_host curl -fsS 192.0.2.1:8002/conf
+write db/compose.override.yaml 'services: {db: {environment: {A: b}}}'
+push "Add an override"
+check "a new override file is reported" refuses 1 'compose.override.yaml is new' follow
+check "until a deploy by hand" by_hand db
+check "has read it" follow
+check "the timer ends" follow --disable
 
 echo "  -- the owner's hand"
 number=4
@@ -231,6 +248,5 @@ check "a stack whose files have gone is reported" refuses 1 'site/compose.yaml h
 check "and keeps running" serves 8003 page $number
 cli stack delete site >/dev/null 2>&1
 check "until it is deleted" conditions_are ''
-cli service create --name editor --mount type=bind,source=/srv/apps,target=/code --image 127.0.0.1:5000/db:1 \
-  -- sleep 600 >/dev/null 2>&1
+check "an editor mounts the checkout" cli service create editor --mount /srv/apps:/code --image 127.0.0.1:5000/db:1
 check "a container that can write .git stops the pass" refuses 1 'service editor can write /srv/apps/.git' follow
