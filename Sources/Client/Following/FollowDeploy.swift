@@ -2,6 +2,7 @@ import ClientKit
 import ClusterModel
 import CommandKit
 package import Deploying
+import Foundation
 import Manifests
 import ProgramSupport
 package import WarrenAPI
@@ -52,11 +53,11 @@ package struct FollowDeploy {
     _ stack: FollowSite.Stack, changed: Set<String>, _ survey: StackSurvey,
     _ deploy: (DeployRequest) async throws -> Void
   ) async throws -> Warren_V1_FollowReport.Result {
-    // Until the files have been read, a fix may be in any file, such as one that the project includes.
-    var inputs = [checkout.path]
+    // Until the files have been read, a fix may be in any file below the project, or in one that was looked for.
+    var inputs = [stack.source.directory.realPath]
     var mounted: Set<String> = []
     do {
-      let set = try Self.read(stack)
+      let set = try Self.read(stack) { inputs.append(URL(filePath: $0).standardized.path) }
       inputs = set.inputs(in: checkout.path)
       if let problem = set.sourceFiles.includedFiles.compactMap(survey.access.problem(with:)).first {
         return stack.result(at: survey.target, failure: (.writable, problem), inputs: inputs)
@@ -93,8 +94,9 @@ package struct FollowDeploy {
   }
 
   /// Reads the files that the administrator's deploy has read.
-  private static func read(_ stack: FollowSite.Stack) throws -> DocumentSet {
+  private static func read(_ stack: FollowSite.Stack, noting note: @escaping (String) -> Void) throws -> DocumentSet {
     var reader = DocumentReader.system
+    reader.watchReads(note)
     reader.projectDirectory = stack.source.directory
     reader.environmentFiles = stack.source.environmentFiles
     reader.profiles = stack.source.profiles

@@ -6,7 +6,7 @@ package struct DocumentReader {
   /// Looks up a variable in the process's environment.
   package var environment: (String) -> String?
   /// Reads a file, or returns nil if it does not exist.
-  let readFile: (String) throws(WarrenError) -> [UInt8]?
+  private(set) var readFile: (String) throws(WarrenError) -> [UInt8]?
   var isDirectory: (String) -> Bool = { _ in false }
   var workingDirectory = "/"
   /// The env files to read instead of the `.env` beside a Compose file.
@@ -21,6 +21,14 @@ package struct DocumentReader {
   package var projectDirectory: String?
   /// Whether values keep their variables as written. Such values can be shown, but not deployed.
   package var keepsVariables = false
+
+  /// Calls `note` with each path that is read from now on, whether it exists or not.
+  package mutating func watchReads(_ note: @escaping (String) -> Void) {
+    readFile = { [readFile] path throws(WarrenError) in
+      note(path)
+      return try readFile(path)
+    }
+  }
 
   /// Reads this process's environment and the file system.
   package static var system: DocumentReader {

@@ -193,6 +193,13 @@ on_host git -C /srv/apps pull --quiet
 check "after a pull and a deploy by hand" on_host env -C /srv/apps/proxy TOKEN=fourth "$WARREN" compose up -d
 check "a pass" follow
 check "delivers the mounted file" eventually 10 says 7 on_host curl -fsS 192.0.2.1:8002/conf
+write db/compose.yaml "include: [../common/more.yaml]
+$(cat "$AUTHOR/db/compose.yaml")"
+push "Include a file, and forget it"
+check "a missing include fails" refuses 1 'does not exist' follow
+write common/more.yaml 'services: {}'
+push "Add the file"
+check "and is tried again once it is there" says 'Stack deployed: db' follow
 write db/compose.override.yaml 'services: {db: {environment: {A: b}}}'
 push "Add an override"
 check "a new override file is reported" refuses 1 'compose.override.yaml is new' follow
@@ -248,5 +255,5 @@ check "a stack whose files have gone is reported" refuses 1 'site/compose.yaml h
 check "and keeps running" serves 8003 page $number
 cli stack delete site >/dev/null 2>&1
 check "until it is deleted" conditions_are ''
-check "an editor mounts the checkout" cli service create editor --mount /srv/apps:/code --image 127.0.0.1:5000/db:1
+check "an editor mounts the checkout" cli service create editor --mount /srv/apps:/data --image 127.0.0.1:5000/db:1 -- sleep 600
 check "a container that can write .git stops the pass" refuses 1 'service editor can write /srv/apps/.git' follow
