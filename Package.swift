@@ -26,8 +26,9 @@ let releaseLinking = [
 ]
 let packaging = ["control", "postinst", "postrm", "prerm", "warren.service", "follow.service", "follow.timer"]
 let dashboardAssets = [
-  "index.html", "icon.svg", "style.css", "actions.js", "app.js", "charts.js", "dom.js", "lists.js", "login.js",
-  "logs.js", "network.js", "overview.js", "problems.js", "server.js", "services.js", "stacks.js", "state.js",
+  "index.html", "icon.svg", "touch.png", "manifest.json", "style.css", "actions.js", "advice.js", "ansi.js", "app.js",
+  "chart.js", "charts.js", "dom.js", "lists.js", "logbuffer.js", "login.js", "logpane.js", "logs.js", "network.js",
+  "nodes.js", "overview.js", "problems.js", "scales.js", "server.js", "services.js", "stacks.js", "state.js",
   "widgets.js",
 ]
 
@@ -520,7 +521,8 @@ let package = Package(
     tests(
       "Client/DashboardTests",
       [
-        "ClusterModel", "ClusterSecurity", "Dashboard", "ManagerAPI", "ManagerCore", "ManagerTestKit", "NodeMembership",
+        "AccessControl", "ClusterModel", "ClusterSecurity", "Dashboard", "ManagerAPI", "ManagerCore", "ManagerTestKit",
+        "NodeMembership",
         "WarrenAPI", "WarrenProto", .grpc, .httpTypes, .hummingbird, .nioCore, .protobuf,
       ]),
     tests("Client/ManifestsTests", ["ClusterModel", "Manifests", "ManifestTestKit", "OCI", "TestKit"]),

@@ -51,6 +51,7 @@ for purpose in "$@"; do
     test)
       need docker-registry docker-registry
       need htpasswd apache2-utils
+      need node nodejs
       need protoc protobuf-compiler
       need_file '/usr/include/google/protobuf/timestamp.proto' libprotobuf-dev
       need jq jq

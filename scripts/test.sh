@@ -71,6 +71,7 @@ if wants unit; then start_idle data-model scripts/swift-tests.sh unit --filter D
 
 if wants integration; then step integration scripts/swift-tests.sh integration; fi
 if wants unit; then
+  step unit-dashboard node --test test/dashboard/modules.test.mjs
   step unit-root scripts/swift-tests.sh root
   step unit-worker scripts/swift-tests.sh unit --filter WorkerTests
   # Last, because it keeps every core busy. The short scenarios that are left by now mostly wait.

@@ -1,4 +1,5 @@
 import GRPCCore
+import SwiftProtobuf
 package import WarrenProto
 
 /// The dashboard's logged-in user and that user's permissions. The dashboard uses the permissions only to hide buttons
@@ -7,6 +8,8 @@ package struct DashboardCaller: Encodable, Sendable {
   private var name = ""
   private var role = ""
   private var isBrowser = false
+  /// When the login ends, once it is time to renew it.
+  private var expiresAt: EncodableMessage?
   private var methods: [String]
   /// The raw values of the actions that get a button.
   private var actions: [String] = []
@@ -18,6 +21,7 @@ package struct DashboardCaller: Encodable, Sendable {
       name = caller.name
       role = "\(caller.role)"
       isBrowser = caller.browser
+      if caller.hasExpiresAt { expiresAt = EncodableMessage(caller.expiresAt) }
     }
     if !isReadOnly { actions = DashboardAction.allCases.filter { may($0.method) }.map(\.rawValue) }
   }

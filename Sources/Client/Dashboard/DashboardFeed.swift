@@ -1,32 +1,73 @@
-/// A stream of updates that a dashboard page subscribes to. Every page subscribes to `cluster`. A page may add one feed
-/// for its current view, and one for its charts.
-package enum DashboardFeed: Sendable, Equatable {
-  case cluster, overview, peers, volumes, events
-  case service(String)
-  case stack(String)
-  /// Follows a service's log. With `search`, it instead sends the existing lines that match, and does not follow.
-  case logs(service: String, search: String?)
-  case stackLogs(String, search: String?)
-  case history(days: Int, service: String?, stack: String?)
+package import ClusterModel
+import SwiftProtobuf
+import WarrenAPI
 
-  init?(_ name: Substring, of target: String?, search: String?) {
-    switch (name, target) {
+/// A stream of updates that a dashboard page subscribes to. Every page subscribes to `cluster`. A page may add one feed
+/// for its current view, and one for its charts or its log.
+package enum DashboardFeed: Sendable, Equatable {
+  package enum Subject: Sendable, Equatable {
+    case service(String), stack(String), node(String)
+  }
+
+  package enum Lines: Sendable, Equatable {
+    /// The lines after a time, or else the last ones, and then each new one.
+    case live(after: Timestamp?)
+    case matches(String)
+    /// One page of about `count` lines. Without a time, it ends with the newest line.
+    case page(before: Timestamp?, count: Int)
+    case laterPage(after: Timestamp, count: Int)
+  }
+
+  case cluster, peers, volumes
+  case overview(days: Int), events(days: Int, isNotable: Bool)
+  case service(String), stack(String, days: Int), node(String, days: Int)
+  /// The notable events around a time.
+  case moment(Subject, Timestamp)
+  case logs(Subject, Lines)
+  case history(Subject, days: Int)
+
+  private static let mostLines = 5000
+
+  /// - Parameter parameter: looks up a parameter of the URL's query.
+  init?(_ name: Substring, parameter: (Substring) -> String?) {
+    let days = min(max(parameter("days").flatMap { Int($0) } ?? 1, 1), 30)
+    switch (name, parameter("name")) {
     case ("cluster", _): self = .cluster
-    case ("overview", _): self = .overview
+    case ("overview", _): self = .overview(days: days)
     case ("peers", _): self = .peers
     case ("volumes", _): self = .volumes
-    case ("events", _): self = .events
+    case ("events", _): self = .events(days: days, isNotable: parameter("notable") != nil)
     case ("service", let service?): self = .service(service)
-    case ("stack", let stack?): self = .stack(stack)
-    case ("logs", let service?): self = .logs(service: service, search: search)
-    case ("stack-logs", let stack?): self = .stackLogs(stack, search: search)
-    default:
-      guard let target, let match = name.wholeMatch(of: /(service|stack)-history-(1|7|30)/), let days = Int(match.2)
-      else {
+    case ("stack", let stack?): self = .stack(stack, days: days)
+    case ("node", let node?): self = .node(node, days: days)
+    case (_, let target?):
+      guard let match = name.wholeMatch(of: /(?:(service|stack|node)-)?(?:(logs)|moment|history-(1|7|30))/) else {
         return nil
       }
-      self = .history(
-        days: days, service: match.1 == "service" ? target : nil, stack: match.1 == "stack" ? target : nil)
+      let subject: Subject = match.1 == "stack" ? .stack(target) : match.1 == "node" ? .node(target) : .service(target)
+      if match.2 != nil {
+        self = .logs(subject, Self.lines(parameter))
+      } else if let days = match.3.flatMap({ Int($0) }) {
+        self = .history(subject, days: days)
+      } else {
+        guard let time = Self.time(parameter("at")) else { return nil }
+        self = .moment(subject, time)
+      }
+    default: return nil
     }
+  }
+
+  private static func lines(_ parameter: (Substring) -> String?) -> Lines {
+    if let text = parameter("search") { return .matches(text) }
+    let after = time(parameter("after"))
+    guard let count = parameter("count").flatMap({ Int($0) }).map({ min(max($0, 1), mostLines) }) else {
+      return .live(after: after)
+    }
+    return after.map { .laterPage(after: $0, count: count) } ?? .page(before: time(parameter("before")), count: count)
+  }
+
+  /// Parses RFC 3339.
+  private static func time(_ text: String?) -> Timestamp? {
+    text.flatMap { try? Google_Protobuf_Timestamp(jsonString: "\"\($0)\"") }.map(Timestamp.init(wire:))
   }
 }

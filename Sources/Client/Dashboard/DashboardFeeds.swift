@@ -1,5 +1,4 @@
 import ClusterModel
-import Foundation
 import GRPCCore
 import SwiftProtobuf
 import WarrenAPI
@@ -7,9 +6,6 @@ import WarrenProto
 
 /// Sends one browser the API's messages as JSON.
 struct DashboardFeeds: Sendable {
-  /// How many days of events are shown on the overview page and in a stack's timeline.
-  private static let timelineDays = 7
-
   let cluster: DashboardCluster
   let parts: FeedParts
 
@@ -17,21 +13,22 @@ struct DashboardFeeds: Sendable {
   private var client: WarrenClient { parts.client }
 
   func follow(_ feed: DashboardFeed) async {
-    let logs = LogFeed(parts: parts, connect: cluster.connectForLogs)
+    let history = HistoryFeeds(parts: parts, call: call)
     switch feed {
     case .cluster: await run(objects, beside: [secrets, managers, status, usage])
-    case .overview: await run(headlines, beside: [backups, hosts, disks])
+    case .overview(let days): await run({ await history.headlines(days: days) }, beside: [backups, hosts, disks])
     case .peers: await peers()
     case .volumes: await run(volumes, beside: [standbys])
-    case .events: await events(ofLastDays: 1) { { _ in true } }
+    case .events(let days, let isNotable): await history.events(days: days, isNotable: isNotable)
     case .service(let name): await service(name)
-    case .stack(let name):
+    case .stack(let name, let days):
       let own: [@Sendable () async -> Void] = [{ await stack(name) }, { await operation(ofStack: name) }]
-      await run({ await timeline(ofStack: name) }, beside: own + [backups, standbys, hosts])
-    case .history(let days, let service, let stack): await history(days: days, ofService: service, stack: stack)
-    case .logs(let service, let search): await logs.follow(search: search) { [service] }
-    case .stackLogs(let stack, let search):
-      await logs.follow(search: search) { try await client.services(ofStack: stack, call).map(\.spec.name) }
+      await run({ await history.timeline(of: .stack(name), days: days) }, beside: own + [backups, standbys, hosts])
+    case .node(let name, let days): await run({ await history.timeline(of: .node(name), days: days) }, beside: [disks])
+    case .moment(let subject, let time): await history.events(of: subject, around: time)
+    case .history(let subject, let days): await history.usage(of: subject, days: days)
+    case .logs(let subject, let lines):
+      await LogFeed(parts: parts, connect: cluster.connectForLogs, call: call).send(lines, of: subject)
     }
   }
 
@@ -135,7 +132,7 @@ struct DashboardFeeds: Sendable {
       for service in try await client.services(ofStack: name, call) {
         tasks += try await client.allTasks(service: service.id, currentOnly: false, call)
       }
-      return try StackEvent(deploys: try await client.stack(name, call).deploys, tasks: tasks).json()
+      return try StackEvent(try await client.stack(name, call), tasks: tasks).json()
     }
   }
 
@@ -143,58 +140,10 @@ struct DashboardFeeds: Sendable {
   private func operation(ofStack name: String) async {
     await parts.follow("operations", every: .seconds(2)) {
       let kinds: [Warren_V1_OperationKind] = [.updateStack, .restoreBackup, .drill]
-      let own = try await client.allOperations(call).filter { $0.subject == name && kinds.contains($0.kind) }
+      let own = try await client.allOperations(call).filter {
+        [name, "stack \(name)"].contains($0.subject) && kinds.contains($0.kind)
+      }
       return try own.prefix(1).map(EncodableMessage.init).json()
     }
-  }
-
-  private func history(days: Int, ofService service: String?, stack: String?) async {
-    await parts.follow("history", every: .seconds(60)) {
-      let since = Self.time(daysAgo: days)
-      let timeline = try await client.timeline(ofService: service, stack: stack, call)
-      let usage = try await client.usageHistory(
-        since: since, points: UsageQuery.mostPoints, of: timeline.services.sorted(), .defaults)
-      let marks = try await client.stream { stub in
-        try await stub.streamEvents(.with { $0.since = since.wire }) { response in
-          try await response.messages.filter(HistoryEvent.isMark).reduce(into: [Warren_V1_Event]()) { $0.append($1) }
-        }
-      }
-      return try HistoryEvent(usage, marks: marks, within: timeline, since: since).json()
-    }
-  }
-
-  private func headlines() async { await events(ofLastDays: Self.timelineDays) { \.isHeadline } }
-
-  private func timeline(ofStack name: String) async {
-    await events(ofLastDays: Self.timelineDays) {
-      var timeline = try await client.timeline(ofService: nil, stack: name, call)
-      return { timeline.includes($0) && $0.isNotable }
-    }
-  }
-
-  /// Sends the recorded events, and then the new ones, until the manager ends the stream.
-  private func events(
-    ofLastDays days: Int, makeFilter: @escaping @Sendable () async throws -> (Warren_V1_Event) -> Bool
-  ) async {
-    let request = Warren_V1_StreamEventsRequest.with {
-      $0.follow = true
-      $0.since = Self.time(daysAgo: days).wire
-    }
-    await StaleReads.allowed {
-      do {
-        try await client.stream { stub in
-          try await stub.streamEvents(request) { response in
-            let isShown = try await makeFilter()
-            for try await event in response.messages where isShown(event) {
-              await parts.send("event", try event.json())
-            }
-          }
-        }
-      } catch { await parts.fail("events", error) }
-    }
-  }
-
-  private static func time(daysAgo days: Int) -> Timestamp {
-    Timestamp(seconds: Int64(Date.now.timeIntervalSince1970) - 86_400 * Int64(days))
   }
 }

@@ -1,6 +1,5 @@
 import ClusterModel
 import GRPCCore
-import NIOConcurrencyHelpers
 import WarrenAPI
 import WarrenProto
 
@@ -11,48 +10,44 @@ struct LogFeed: Sendable {
 
   let parts: FeedParts
   let connect: LogSubscription.Connect
+  let call: CallOptions
 
-  /// Sends the last lines of each task and then follows the logs. With `search`, sends only the matching lines.
-  func follow(search: String?, of services: () async throws -> [String]) async {
+  func send(_ lines: DashboardFeed.Lines, of subject: DashboardFeed.Subject) async {
     do {
-      let services = try await services()
-      await withDiscardingTaskGroup { group in
-        for service in services {
-          group.addTask {
-            if let search { await sendMatches(for: search, in: service) } else { await follow(service) }
-          }
+      let pages = try await pages(of: subject)
+      switch lines {
+      case .page(let time, let count): await parts.send("page", try await pages.page(before: time, count: count).json())
+      case .laterPage(let time, let count):
+        await parts.send("page", try await pages.page(after: time, count: count).json())
+      case .live(let time):
+        await withDiscardingTaskGroup { group in
+          for service in pages.services { group.addTask { await follow(service, after: time) } }
         }
+      case .matches(let text):
+        await parts.send("searched", try await pages.lastMatches(of: text, count: Self.mostMatches).json())
       }
-      if search == nil { return }
-      await parts.send("searched", "true")
-      // Keep the feed open. If it ended, the browser would reconnect and repeat the search.
-      while (try? await Task.sleep(for: .seconds(3600))) != nil {}
     } catch { await parts.fail("logs", error) }
   }
 
-  private func follow(_ service: String) async {
+  private func pages(of subject: DashboardFeed.Subject) async throws -> LogPages {
+    let client = parts.client
+    switch subject {
+    case .service(let name): return LogPages(client: client, services: [name])
+    case .stack(let name):
+      return LogPages(client: client, services: try await client.services(ofStack: name, call).map(\.spec.name))
+    case .node(let name):
+      let tasks = try await client.allTasks(service: "", node: name, currentOnly: false, call)
+      return LogPages(client: client, services: Set(tasks.map(\.serviceName)).sorted(), node: name)
+    }
+  }
+
+  private func follow(_ service: String, after time: Timestamp?) async {
     let request = Warren_V1_ServiceLogsRequest.with {
       $0.service = service
       $0.follow = true
-      $0.tail = Self.tail
+      if let time { $0.since = (time + .nanoseconds(1)).wire } else { $0.tail = Self.tail }
     }
     await read(request) { await parts.send("log", try $0.json()) }
-  }
-
-  /// Sends the last lines of the service's whole log that contain the text, ignoring case.
-  private func sendMatches(for search: String, in service: String) async {
-    let wanted = search.lowercased()
-    let matches = NIOLockedValueBox<ArraySlice<Warren_V1_LogEntry>>([])
-    await read(.with { $0.service = service }) { entry in
-      guard String(decoding: entry.line, as: UTF8.self).lowercased().contains(wanted) else { return }
-      matches.withLockedValue {
-        $0.append(entry)
-        if $0.count > Self.mostMatches { $0.removeFirst() }
-      }
-    }
-    for entry in matches.withLockedValue({ $0 }) {
-      if let json = try? entry.json() { await parts.send("log", json) }
-    }
   }
 
   private func read(

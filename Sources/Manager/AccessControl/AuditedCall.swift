@@ -45,6 +45,14 @@ package final class AuditedCall: TransactionReviewer {
     state = NIOLockedValueBox(State(record: record))
   }
 
+  /// Completes the record of a call whose caller has no certificate yet.
+  package func attribute(to caller: String?, object: String) {
+    state.withLockedValue {
+      $0.record.caller = caller ?? $0.record.caller
+      $0.record.object = object
+    }
+  }
+
   package func review(_ transaction: inout StoreTransaction) throws {
     let current = state.withLockedValue { $0 }
     if current.hasEnded { return }

@@ -71,7 +71,8 @@ package struct CallSubject: Sendable {
     case let request as Warren_V1_ChangeRolloutRequest: [.service(request.id)]
     case let request as Warren_V1_DeleteServiceRequest: [.service(request.id)]
     case let request as Warren_V1_GetServiceRequest: [.service(request.id)]
-    case let request as Warren_V1_ControlServicesRequest: request.services.map(Target.service)
+    case let request as Warren_V1_ControlServicesRequest:
+      request.stack.isEmpty ? request.services.map(Target.service) : [.stack(request.stack)]
     case let request as Warren_V1_CheckDeployRequest:
       (request.serviceIds + request.watch.rollouts.keys + request.watch.jobs).map(Target.service)
     case let request as Warren_V1_PullImageRequest: request.forServices.map(Target.service)

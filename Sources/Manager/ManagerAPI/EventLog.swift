@@ -104,8 +104,17 @@ package struct EventLog: Service {
   }
 
   /// The recorded events that match the query, oldest first. Damaged lines are skipped.
-  func events(_ query: LogQuery) -> some AsyncSequence<Warren_V1_Event, any Error> {
-    LogReader(directory: directory).lines(query).compactMap { try? Warren_V1_Event(jsonUTF8Bytes: $0.bytes) }
+  /// - Parameter skipsRoutine: whether to skip the routine events of tasks, which are most, without decoding them.
+  func events(_ query: LogQuery, skipsRoutine: Bool = false) -> some AsyncSequence<Warren_V1_Event, any Error> {
+    LogReader(directory: directory).lines(query).filter { !skipsRoutine || !Self.isRoutine($0) }
+      .compactMap { try? Warren_V1_Event(jsonUTF8Bytes: $0.bytes) }
+  }
+
+  private static func isRoutine(_ line: LogLine) -> Bool {
+    // A line begins with {"at":"TIME","kind":"KIND","action":"ACTION".
+    let words = line.bytes.prefix(120).split(separator: UInt8(ascii: "\""))
+    guard words.count > 11, words[7].elementsEqual("OBJECT_KIND_TASK".utf8) else { return false }
+    return !Warren_V1_Event.notableTaskActions.contains(String(decoding: words[11], as: UTF8.self))
   }
 
   /// The time of the first recorded event; nil while the log is empty.

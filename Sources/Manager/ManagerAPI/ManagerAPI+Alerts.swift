@@ -31,7 +31,8 @@ extension ManagerAPI {
       $0.nodes = UInt32(clamping: view.nodes.count)
       $0.services = UInt32(clamping: view.services.count)
       let incidents = eventLog?.recentIncidents ?? []
-      $0.incidents = incidents.filter(\.work.isEmpty)
+      $0.incidents = incidents.filter { !$0.service.isEmpty }
+      $0.outages = incidents.filter { !$0.nodeID.isEmpty }
       $0.failedWork = incidents.filter { !$0.work.isEmpty }
       $0.gaps = ProtectionGaps.find(in: view)
       $0.drainedNodes = view.nodes.filter { $0.availability == .drain }.map(\.id.rawValue).sorted()

@@ -24,8 +24,12 @@ extension ManagerAPI {
     if !request.signal.isEmpty, !LinuxNames.isSignal(request.signal) {
       throw WarrenError(.invalidArgument, "unknown signal \(request.signal.quoted); use for example SIGINT")
     }
+    let names =
+      request.stack.isEmpty
+      ? request.services
+      : try ControlRules.services(ofStack: request.stack, for: action, in: try await currentView()).map(\.spec.name)
     try await once("ControlServices", request.requestID) { transaction in
-      for name in request.services {
+      for name in names {
         try ControlRules.control(
           try transaction.view.findService(name), action, grace: grace, signal: request.signal, now: store.now(),
           in: &transaction)
@@ -33,7 +37,7 @@ extension ManagerAPI {
       return ""
     }
     let view = store.view
-    let services = try request.services.map { Self.answer(try view.findService($0), in: view, isListed: true) }
+    let services = try names.map { Self.answer(try view.findService($0), in: view, isListed: true) }
     return .with { $0.services = services }
   }
 }

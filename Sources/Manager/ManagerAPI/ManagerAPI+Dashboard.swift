@@ -1,3 +1,4 @@
+import AccessControl
 package import ClusterModel
 import ClusterSecurity
 import ClusterStore
@@ -69,6 +70,7 @@ extension ManagerAPI {
     invitation.stacks = Set(request.stacks).sorted()
     invitation.issuer = AuthorizedCall.current?.callerName ?? ""
     invitation.issuerSerial = AuthorizedCall.current?.serial
+    if request.hasValidity { invitation.validity = Duration(wire: request.validity) }
     let now = store.now()
     let link = try await store.update { [invitation] in
       try Invitations.add(invitation, sealer: sealer, now: now, in: &$0)
@@ -79,15 +81,34 @@ extension ManagerAPI {
     }
   }
 
+  package func listInvitations(
+    request: Warren_V1_ListInvitationsRequest, context: ServerContext
+  ) async throws -> Warren_V1_ListInvitationsResponse {
+    var open = try await currentView().cluster?.dashboard?.invitations.filter { store.now() < $0.expiresAt } ?? []
+    for index in open.indices { open[index].codeHash = "" }
+    return .with { $0.invitations = open.map(\.wire) }
+  }
+
   package func acceptInvitation(
     request: Warren_V1_AcceptInvitationRequest, context: ServerContext
   ) async throws -> Warren_V1_IssueAdminCertificateResponse {
     let signing = try CertificateRequest(der: Array(request.certificateRequest))
-    _ = try await currentView()
-    let issued = try await store.update {
-      try Invitations.accept(code: request.code, request: signing, sealer: sealer, now: store.now(), in: &$0)
+    let view = try await currentView()
+    let client = SafeText.singleLine(request.client.clipped(toBytes: 100))
+    audit?.attribute(to: Invitations.find(request.code, in: view)?.name, object: client)
+    do {
+      let issued = try await store.update {
+        try Invitations.accept(
+          code: request.code, request: signing, client: client, sealer: sealer, now: store.now(), in: &$0)
+      }
+      return try .with { $0.issued = try issued.wire }
+    } catch let error as WarrenError where error.code == .unauthenticated {
+      // Anyone can send a forged code, so only a genuine one gets a record. It may show that a link has leaked.
+      if Invitations.isGenuine(request.code, sealer: sealer, in: view) {
+        await audit?.end(WarrenError(.permissionDenied, "the link was used, withdrawn or too old"))
+      }
+      throw error
     }
-    return try .with { $0.issued = try issued.wire }
   }
 
   package func getCaller(
@@ -101,6 +122,9 @@ extension ManagerAPI {
       $0.role = (call.context?.role ?? .admin).wire
       $0.browser = call.isBrowser
       $0.methods = RPCPolicy.methods(for: role, isBrowser: call.isBrowser)
+      if let login = call.context, login.isBrowser, login.renewalTime <= store.now() {
+        $0.expiresAt = login.expiresAt.wire
+      }
     }
   }
 

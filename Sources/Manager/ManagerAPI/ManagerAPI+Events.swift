@@ -9,11 +9,15 @@ extension ManagerAPI {
     request: Warren_V1_StreamEventsRequest, response: RPCWriter<Warren_V1_Event>, context: ServerContext
   ) async throws {
     let kinds = Set(request.kinds)
-    let isWanted: @Sendable (Warren_V1_Event) -> Bool = { kinds.isEmpty || kinds.contains($0.kind) }
+    let isWanted: @Sendable (Warren_V1_Event) -> Bool = {
+      (kinds.isEmpty || kinds.contains($0.kind)) && (!request.notable || $0.isNotable)
+    }
     if request.hasSince, let eventLog {
-      let query = LogQuery(follow: request.follow, since: Timestamp(wire: request.since))
+      let query = LogQuery(
+        follow: request.follow, since: Timestamp(wire: request.since),
+        until: request.hasUntil ? Timestamp(wire: request.until) : nil)
       return try await context.whileConnected {
-        try await sendEvents(of: eventLog, query, where: isWanted, to: response)
+        try await sendEvents(of: eventLog, query, skipsRoutine: request.notable, where: isWanted, to: response)
       }
     }
     _ = try await currentView()
@@ -27,7 +31,7 @@ extension ManagerAPI {
   }
 
   private func sendEvents(
-    of eventLog: EventLog, _ query: LogQuery, where isWanted: (Warren_V1_Event) -> Bool,
+    of eventLog: EventLog, _ query: LogQuery, skipsRoutine: Bool, where isWanted: (Warren_V1_Event) -> Bool,
     to response: RPCWriter<Warren_V1_Event>
   ) async throws {
     let view = try await currentView()
@@ -36,10 +40,11 @@ extension ManagerAPI {
     let oldest = try await eventLog.oldestTime() ?? store.now()
     let earlier = view.rememberedEvents.filter { event in
       let time = Timestamp(wire: event.at)
-      return time >= query.since ?? .epoch && time < oldest && isWanted(event)
+      return time >= query.since ?? .epoch && time < min(oldest, query.until ?? oldest) && isWanted(event)
     }
     try await response.write(contentsOf: earlier)
-    for try await event in eventLog.events(query) where isWanted(event) || event.action == EventLog.gapAction {
+    for try await event in eventLog.events(query, skipsRoutine: skipsRoutine)
+    where isWanted(event) || event.action == EventLog.gapAction {
       try await response.write(event)
     }
   }

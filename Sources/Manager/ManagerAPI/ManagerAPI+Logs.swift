@@ -20,7 +20,8 @@ extension ManagerAPI {
     }
     let query = LogQuery(
       follow: request.follow, tail: request.hasTail ? Int(request.tail) : nil,
-      since: request.hasSince ? Timestamp(wire: request.since) : nil)
+      since: request.hasSince ? Timestamp(wire: request.since) : nil,
+      until: request.hasUntil && !request.follow ? Timestamp(wire: request.until) : nil)
     _ = try await currentView()
     try await context.whileConnected {
       let (view, changes) = store.watch([.task, .service])

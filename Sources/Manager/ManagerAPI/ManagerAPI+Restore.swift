@@ -4,6 +4,7 @@ import Dispatching
 package import GRPCCore
 import ManagerCore
 import Protection
+import Stacks
 import WarrenAPI
 package import WarrenProto
 
@@ -34,6 +35,9 @@ extension ManagerAPI {
     }
     var response = Warren_V1_StartRestoreResponse()
     response.findings = plan?.findings.map(\.wire) ?? []
+    if restore.rollback != nil {
+      response.findings += RollbackLimits.findings(ofStack: restore.name, in: view).map(\.wire)
+    }
     response.choices = plan?.choices.mapValues(\.rawValue) ?? [:]
     if request.dryRun { return response }
     let operations = try await start("StartRestore", requestID: request.requestID) {

@@ -181,6 +181,7 @@ extension ManagerAPI {
     answer.pins.merge(pathNodes(of: service, in: view)) { pin, _ in pin }
     answer.waitingFor = StartGate.blockers(of: service, in: view)
     if let check = view.imageCheck(of: service) { answer.imageCheck = check.wire }
+    answer.state = .init(of: service, in: view)
     answer.tally = .with {
       $0.running = UInt32(clamping: running)
       $0.desired = UInt32(clamping: desired)

@@ -52,7 +52,7 @@ extension ManagerAPI {
     let view = store.view
     return .with {
       $0.services = outcome.services.map { Self.answer(view.service($0.id) ?? $0, in: view, isListed: true) }
-      $0.findings = outcome.report.findings
+      $0.findings = outcome.report.findings + RollbackLimits.findings(ofStack: request.name, in: view).map(\.wire)
       $0.operationID = outcome.operation?.rawValue ?? ""
       if let deploy = view.stack(request.name).flatMap(view.currentDeploy) { $0.deploy = Self.answer(deploy) }
     }
@@ -67,6 +67,7 @@ extension ManagerAPI {
     return .with {
       $0.stack = stack.wire
       $0.stack.sealedFiles = .init()
+      $0.commit = StackSources.commit(of: stack, in: view)
       for record in view.volumes where record.origin?.project == stack.name {
         if let path = record.origin?.path, !path.isEmpty { $0.stack.dataPlaces[path] = record.placeText }
       }

@@ -37,7 +37,9 @@ extension ManagerAPI {
     answer.step = query.step.wire
     var services: [String: UsageSeries] = [:]
     await withTaskGroup(of: (NodeID, Result<[UsageSeries], WarrenError>).self) { group in
-      for node in view.nodes where node.isWorker { group.addTask { (node.id, await history(of: node.id, query)) } }
+      for node in view.nodes where node.isWorker && ["", node.id.rawValue].contains(request.nodeID) {
+        group.addTask { (node.id, await history(of: node.id, query)) }
+      }
       for await (node, result) in group {
         if case .failure(let error) = result { answer.notes.append("node \(node) is left out: \(error.message)") }
         for series in (try? result.get()) ?? [] {

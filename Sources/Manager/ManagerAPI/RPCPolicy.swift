@@ -89,7 +89,7 @@ struct RPCPolicy: Sendable {
     "DeleteService": RPCPolicy(.admins, .runsInline, .changes("service delete")),
     "ChangeRollout": RPCPolicy(.admins, .forwardedForData, .deployers, .browsers, .changes("service rollout")),
     "ApplyServices": RPCPolicy(.admins, .forwardedForData, .deployers, .changes("deploy")),
-    "CheckDeploy": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "CheckDeploy": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
     "ControlServices": RPCPolicy(.admins, .forwardedToLeader, .deployers, .browsers, .changes("service control")),
     "Rebalance": RPCPolicy(.admins, .forwardedToLeader, .changes("node rebalance")),
     "StartRun": RPCPolicy(.admins, .forwardedToLeader, .deployers, .changes("run")),
@@ -105,7 +105,7 @@ struct RPCPolicy: Sendable {
     "FollowCheckout": RPCPolicy(.admins),
     "GetStackFiles": RPCPolicy(.admins, .acts("stack export")),
     "RollBackStack": RPCPolicy(.admins, .forwardedToLeader, .deployers, .browsers, .changes("stack rollback")),
-    "CheckImages": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "CheckImages": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
     "StartUpdate": RPCPolicy(.admins, .forwardedToLeader, .deployers, .browsers, .changes("stack update")),
     "DeleteStacks": RPCPolicy(.admins, .changes("stack delete")),
     "StartVolumeMove": RPCPolicy(.admins, .changes("volume move")),
@@ -113,10 +113,10 @@ struct RPCPolicy: Sendable {
     "StartFailover": RPCPolicy(.admins, .forwardedToLeader, .changes("volume failover")),
     "VerifyVolume": RPCPolicy(.admins, .forwardedToLeader, .acts("volume verify")),
     // Forwarded because the leader performs the restore, so the leader must be able to reach the repository.
-    "StartRestore": RPCPolicy(.admins, .forwardedToLeader, .changes("backup restore")),
+    "StartRestore": RPCPolicy(.admins, .forwardedToLeader, .browsers, .changes("backup restore")),
     "CancelOperation": RPCPolicy(.admins, .changes("operation cancel")),
     // Only the leader knows the progress of a copy.
-    "GetOperation": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "GetOperation": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
     "ListOperations": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
 
     "ListTasks": RPCPolicy(.workersOwnObjects, .viewers, .deployers, .browsers),
@@ -201,6 +201,7 @@ struct RPCPolicy: Sendable {
     "EnableDashboard": RPCPolicy(.admins, .changes("dashboard enable")),
     "DisableDashboard": RPCPolicy(.admins, .changes("dashboard disable")),
     "Invite": RPCPolicy(.admins, .issuesCredentials, .changes("access invite")),
+    "ListInvitations": RPCPolicy(.admins),
     "AcceptInvitation": RPCPolicy(AccessRule(allowsUnauthenticated: true), .issuesCredentials, .changes("login")),
     "GetCaller": RPCPolicy(.admins, .viewers, .deployers, .browsers),
     "LogOut": RPCPolicy(.admins, .viewers, .deployers, .browsers, .changes("logout")),

@@ -172,6 +172,12 @@ extension StoreEvent {
     if new.isRebooting, !old.isRebooting { events.append(.make(new, "rebooting")) }
     if Set([old.description.bootID, new.description.bootID, ""]).count == 3 {
       events.append(.make(new, "booted", message: "its machine has restarted"))
+      if let length = new.description.outage {
+        let message = "its machine went down without a shutdown, for about \(DurationText.format(length))"
+        var event = Warren_V1_Event.make(new, Warren_V1_Event.outageAction, message: message)
+        event.length = length.wire
+        events.append(event)
+      }
     }
     if old.state != new.state { events.append(.make(new, new.stateAction, message: new.message)) }
     if old.runtimeProblem.isEmpty != new.runtimeProblem.isEmpty {
@@ -249,6 +255,7 @@ extension StoreView {
 extension Warren_V1_Event {
   static let crashAction = "crashed"
   static let memoryKillAction = "memory-kill"
+  static let outageAction = "outage"
   static let failureAction = "\(ClusterOperation.State.failed)"
 
   fileprivate static func make(

@@ -44,11 +44,11 @@ actor LogCursor {
       start()
     }
     while true {
-      if let line = lines.popFirst() { return line }
+      if let line = lines.popFirst() { return query.until.map { line.at < $0 } == false ? nil : line }
       if readChunk() || openNext() {
         backoff.reset()
       } else if !query.follow || ending {
-        return takePartial()
+        return takePartial().flatMap { line in query.until.map { line.at < $0 } == false ? nil : line }
       } else if await finished() {
         // Make one more pass, to read what the container wrote just before it finished.
         ending = true
@@ -58,9 +58,18 @@ actor LogCursor {
     }
   }
 
-  /// Seeks to the last `query.tail` lines. If `tail` is nil, does nothing, and `openNext` starts at the oldest file.
+  /// Seeks to the last `query.tail` lines, or else near `query.since`. Without either, `openNext` starts at the oldest
+  /// file.
   private func start() {
-    guard let lines = query.tail, let position = LogTail.position(directory: directory, lines: lines) else { return }
+    let found =
+      if let lines = query.tail {
+        LogTail.position(
+          directory: directory, lines: lines,
+          before: query.until.flatMap { LogSeek.position(directory: directory, at: $0) })
+      } else {
+        query.since.flatMap { LogSeek.position(directory: directory, before: $0) }
+      }
+    guard let position = found else { return }
     if open(position.inode) { lseek(descriptor, off_t(position.offset), SEEK_SET) }
   }
 

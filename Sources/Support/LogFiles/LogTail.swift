@@ -61,13 +61,15 @@ enum LogTail {
   }
 
   /// Where the last `lines` lines start. A line cut into several records counts once.
-  static func position(directory: String, lines: Int) -> Position? {
+  /// - Parameter end: where the log counts as ended; nil for its real end.
+  static func position(directory: String, lines: Int, before end: Position? = nil) -> Position? {
     var missing = lines
     var result: Position?
-    for file in files(directory).reversed() {
+    for file in files(directory).reversed().drop(while: { end != nil && $0.inode != end?.inode }) {
       guard let descriptor = open(directory, inode: file.inode) else { continue }
       defer { close(descriptor) }
-      let (offset, isEnough) = offset(descriptor, size: Int(lseek(descriptor, 0, SEEK_END)), missing: &missing)
+      let size = file.inode == end?.inode ? end?.offset ?? 0 : Int(lseek(descriptor, 0, SEEK_END))
+      let (offset, isEnough) = offset(descriptor, size: size, missing: &missing)
       result = Position(inode: file.inode, offset: offset)
       if isEnough { break }
     }
@@ -85,7 +87,7 @@ enum LogTail {
       for index in stride(from: end - start - 1, through: 0, by: -1)
       where start + index == 0 || buffer[index] == UInt8(ascii: "\n") {
         let record = start + index == 0 && buffer[index] != UInt8(ascii: "\n") ? 0 : start + index + 1
-        if completesLine(descriptor, record) {
+        if record < size, completesLine(descriptor, record) {
           if missing == 0 { return (following, true) }
           missing -= 1
         }

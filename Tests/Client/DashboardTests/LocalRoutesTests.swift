@@ -14,13 +14,13 @@ private final class FakeBackend: DashboardBackend {
     await send("objects", "{}")
   }
 
-  func perform(_ action: DashboardAction, on target: String, value: UInt32) throws -> [String] {
+  func perform(_ action: DashboardAction, on target: String, value: UInt32) throws -> ActionReceipt {
     if target == "missing" { throw WarrenError(.notFound, "there is no service missing") }
     calls.withLock { $0.append("\(action) \(value) \(target)") }
-    return []
+    return ActionReceipt()
   }
 
-  func backUp(stack: String, send: @escaping Send) async { calls.withLock { $0.append("backup \(stack)") } }
+  func report(_ work: ActionReceipt.Work, send: @escaping Send) async { calls.withLock { $0.append("\(work)") } }
 }
 
 @Suite struct LocalRoutesTests {

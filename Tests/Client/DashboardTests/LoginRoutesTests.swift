@@ -1,3 +1,4 @@
+import AccessControl
 import ClusterModel
 import ClusterSecurity
 import Crypto
@@ -86,11 +87,13 @@ private struct Site: Sendable {
 @Suite(.timeLimit(.minutes(10))) struct LoginRoutesTests {
   /// Each feed, with the events that it must send before the test stops reading.
   private static let feeds: [String: [String]] = [
-    "cluster": ["objects", "secrets", "managers", "status", "usage"], "overview": ["hosts", "event"],
-    "volumes": ["volumes", "standbys"], "events": ["event"], "service?name=shop_web": ["service"],
+    "cluster": ["objects", "secrets", "managers", "status", "usage"], "overview": ["hosts", "events"],
+    "volumes": ["volumes", "standbys"], "events": ["events"], "service?name=shop_web": ["service"],
     "stack?name=shop": ["stack", "operations", "hosts", "standbys"], "stack-history-1?name=shop": ["history"],
     "service-history-7?name=shop_web": ["history"], "logs?name=shop_web&search=x": ["searched"],
-    "stack-logs?name=shop&search=x": ["searched"], "peers": ["caller"],
+    "stack-logs?name=shop&search=x": ["searched"], "peers": ["caller"], "node?name=m1": ["events"],
+    "node-history-1?name=m1": ["history"], "stack-logs?name=shop&count=5": ["page"],
+    "stack-moment?name=shop&at=2027-01-01T00:00:00Z": ["events"],
   ]
 
   private static func path(of action: DashboardAction, inStack stack: String) -> String {
@@ -147,7 +150,9 @@ private struct Site: Sendable {
 
   @Test(arguments: IssuedContext.Role.allCases)
   func theDashboardOffersEachRoleExactlyTheActionsThatTheManagerAllows(_ role: IssuedContext.Role) async throws {
-    let forAdministrators: Set<DashboardAction> = [.backUpStack, .silence, .drain, .activate]
+    let forAdministrators: Set<DashboardAction> = [
+      .backUpStack, .backUpAll, .silence, .drain, .activate, .planDataRollback, .rollBackData,
+    ]
     let withSpec: Set<DashboardAction> = [.scale, .restart]
     let all = Set(DashboardAction.allCases)
     let allowed = role == .viewer ? [] : all.subtracting(withSpec).subtracting(role == .admin ? [] : forAdministrators)
@@ -156,6 +161,8 @@ private struct Site: Sendable {
       let caller = try await site.ask(.get, "/feeds/cluster", with: token) { _ in true }.body
       for action in DashboardAction.allCases {
         #expect(caller.contains("\"\(action.rawValue)\"") == allowed.contains(action), "\(action)")
+        // These first read what a viewer may read, and here find nothing to change.
+        if [.checkStack, .checkAll, .updateAll, .planDataRollback, .rollBackData].contains(action) { continue }
         for stack in ["shop", "blog"] {
           let before = site.refusals.count
           let answer = try await site.ask(.post, Self.path(of: action, inStack: stack), with: token)
@@ -168,6 +175,17 @@ private struct Site: Sendable {
       let changers = site.fixture.store.view.auditRecords.filter { $0.action == "service stop" && $0.result == .ok }
       #expect(Set(changers.map(\.caller)) == (role == .viewer ? [] : ["ann"]))
     }
+  }
+
+  @Test func aBrowserMayRestoreOnlyTheCopyOfAnUpdate() throws {
+    var request = Warren_V1_StartRestoreRequest()
+    request.restore.scope = .stack
+    request.restore.name = "shop"
+    #expect(throws: WarrenError.self) { try BrowserLimits.check(request) }
+    request.restore.rollback.to = 1
+    try BrowserLimits.check(request)
+    request.restore.rollback.replace = ["/srv"]
+    #expect(throws: WarrenError.self) { try BrowserLimits.check(request) }
   }
 
   @Test func aLoginLinkUsedOnTwoManagersAtOnceWorksOnlyOnce() async throws {

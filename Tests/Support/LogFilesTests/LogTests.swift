@@ -27,6 +27,39 @@ import Testing
     records(of: [Array(text.utf8)], at: Timestamp(seconds: second), stream: stream, endsComplete: isComplete)
   }
 
+  @Test func aRangeOfALargeLogHasExactlyItsLinesAcrossRotations() async throws {
+    try await withDirectory {
+      var file = LogFile(directory: directory, limits: limits(bytes: 500_000, files: 9))
+      let padding = String(repeating: " ", count: 900)
+      for second in 1...2000 { file.append(record("\(second)\(padding)", second: Int64(second))) }
+      file.close()
+      func numbers(tail: Int? = nil, since: Int64? = nil, until: Int64? = nil) async throws -> [Int64] {
+        let times = [since, until].map { $0.map { Timestamp(seconds: $0) } }
+        return try await read(LogQuery(tail: tail, since: times[0], until: times[1]))
+          .compactMap { Int64($0.prefix { $0 != " " }) }
+      }
+      for start: Int64 in [3, 140, 531, 532, 533, 1064, 1998] {
+        #expect(try await numbers(since: start, until: start + 3) == [start, start + 1, start + 2])
+        #expect(try await numbers(tail: 2, until: start) == [start - 2, start - 1])
+      }
+      #expect(try await numbers(tail: 2, until: 1).isEmpty)
+      let last = try await numbers(tail: 1, until: 5000)
+      #expect(last == [2000])
+      #expect(try await numbers(since: 5000).isEmpty)
+    }
+  }
+
+  @Test func linesFromBeforeTheClockWasSetBackAreStillFound() async throws {
+    try await withDirectory {
+      var file = LogFile(directory: directory, limits: limits(bytes: 9_000_000))
+      let padding = String(repeating: " ", count: 900)
+      for second in Array(1000..<1600) + Array(0..<1200) { file.append(record(padding, second: Int64(second))) }
+      file.close()
+      let lines = try await read(LogQuery(since: Timestamp(seconds: 1300)))
+      #expect(lines.count == 300)
+    }
+  }
+
   private func read(_ query: LogQuery = LogQuery()) async throws -> [String] {
     var result: [String] = []
     for try await line in LogReader(directory: directory).lines(query) {

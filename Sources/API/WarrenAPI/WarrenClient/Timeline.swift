@@ -7,7 +7,7 @@ package import WarrenProto
 package struct Timeline: Sendable {
   /// The kinds of node event to include, because they can explain what happened to the node's tasks.
   private static let nodeActions: Set = [
-    "booted", "rebooting", "down", "up", "degraded", "recovered", "disk-low", "disk-recovered", "draining",
+    "booted", "outage", "rebooting", "down", "up", "degraded", "recovered", "disk-low", "disk-recovered", "draining",
   ]
 
   package let services: Set<String>

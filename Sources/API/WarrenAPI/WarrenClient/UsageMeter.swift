@@ -54,6 +54,7 @@ package struct UsageMeter {
         (sum.cpuSeconds, sum.memoryBytes, sum.memoryLimitBytes) = (
           machine.cpuSeconds, machine.memoryBytes, machine.memoryLimitBytes
         )
+        sum.cacheBytes = machine.cacheBytes
         if machine.hasCpuPercent { sum.cpuPercent = machine.cpuPercent } else { sum.clearCpuPercent() }
         return sum
       }
@@ -64,7 +65,7 @@ package struct UsageMeter {
     var sum = Warren_V1_Usage()
     let totals: [WritableKeyPath<Warren_V1_Usage, Int64>] = [
       \.memoryBytes, \.memoryLimitBytes, \.networkReceivedBytes, \.networkSentBytes, \.diskReadBytes,
-      \.diskWrittenBytes,
+      \.diskWrittenBytes, \.cacheBytes,
     ]
     for task in tasks {
       for total in totals { sum[keyPath: total] &+= task[keyPath: total] }
@@ -85,7 +86,7 @@ extension WarrenClient {
 
   /// - Parameter services: the services to report. If empty, all services and all nodes are reported.
   package func usageHistory(
-    since: Timestamp, points: Int, of services: [String], _ options: CallOptions
+    since: Timestamp, points: Int, of services: [String], on node: String = "", _ options: CallOptions
   ) async throws -> Warren_V1_ListUsageResponse {
     // An older manager would ignore `since`, and answer with the current usage.
     try await require(.operability, options)
@@ -93,6 +94,7 @@ extension WarrenClient {
       $0.since = since.wire
       $0.points = UInt32(clamping: points)
       $0.services = services
+      $0.nodeID = node
     }
     return try await call { try await $0.listUsage(request, options: options) }
   }

@@ -12,7 +12,9 @@ extension WarrenClient {
   package func invite(
     _ request: Warren_V1_InviteRequest, _ options: CallOptions
   ) async throws -> Warren_V1_InviteResponse {
-    try await call(needing: .operability) { try await $0.invite(request, options: options) }
+    // An older manager would ignore the field.
+    if request.hasValidity { try await require(.independence, options) }
+    return try await call(needing: .operability) { try await $0.invite(request, options: options) }
   }
 
   /// Returns the caller's identity and permissions. Works without a quorum.

@@ -31,17 +31,19 @@ extension WarrenClient {
 
   /// - Parameter grace: overrides each service's stop timeout.
   package func control(
-    _ action: Warren_V1_ControlServicesRequest.Action, services: [String], grace: Duration? = nil,
+    _ action: Warren_V1_ControlServicesRequest.Action, services: [String] = [], stack: String = "",
+    grace: Duration? = nil,
     signal: String = "", _ options: CallOptions
   ) async throws -> [Warren_V1_Service] {
     let request = Warren_V1_ControlServicesRequest.with {
       $0.services = services
+      $0.stack = stack
       $0.action = action
       if let grace { $0.grace = grace.wire }
       $0.signal = signal
       $0.requestID = newRequestID()
     }
-    if !signal.isEmpty { try await require(.independence, options) }
+    if !signal.isEmpty || !stack.isEmpty { try await require(.independence, options) }
     return try await call(needing: .commands) { try await $0.controlServices(request, options: options) }.services
   }
 

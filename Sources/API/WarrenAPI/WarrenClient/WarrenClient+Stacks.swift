@@ -50,3 +50,7 @@ extension [Warren_V1_Service] {
   /// The stack that all of these services belong to, if there is one.
   package var commonStack: String? { allSatisfy { $0.stack == first?.stack } ? first?.stack : nil }
 }
+
+extension Warren_V1_DeployProblem {
+  package var text: String { complete ? message : "\(name) \(message)" }
+}

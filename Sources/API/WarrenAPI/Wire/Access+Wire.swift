@@ -21,6 +21,7 @@ extension IssuedContext {
     if wire.hasLastUsedAt { lastUsedAt = Timestamp(wire: wire.lastUsedAt) }
     if wire.hasRevokedAt { revokedAt = Timestamp(wire: wire.revokedAt) }
     isBrowser = wire.browser
+    client = wire.client
     unknown = UnknownFields(of: wire)
   }
 
@@ -37,6 +38,7 @@ extension IssuedContext {
       if let lastUsedAt { $0.lastUsedAt = lastUsedAt.wire }
       if let revokedAt { $0.revokedAt = revokedAt.wire }
       $0.browser = isBrowser
+      $0.client = client
       $0.restore(unknown)
     }
   }

@@ -1,7 +1,7 @@
-import ClusterModel
+package import ClusterModel
 import FoundationEssentials
 import SwiftProtobuf
-import WarrenProto
+package import WarrenProto
 
 extension DashboardSettings {
   init(wire: Warren_V1_DashboardSettings) throws(WarrenError) {
@@ -9,6 +9,7 @@ extension DashboardSettings {
     host = wire.host
     listen = HostPort(wire.listen, allowsNoHost: true) ?? Self.defaultListen
     proxyURL = wire.proxyURL
+    linksByAddress = wire.linksByAddress
     invitations = try wire.invitations.map(Invitation.init(wire:))
     unknown = UnknownFields(of: wire)
   }
@@ -18,6 +19,7 @@ extension DashboardSettings {
       $0.host = host
       $0.listen = listen.description
       $0.proxyURL = proxyURL
+      $0.linksByAddress = linksByAddress
       $0.sealedKeys = Data(sealedKeys)
       $0.invitations = invitations.map(\.wire)
       $0.restore(unknown)
@@ -33,10 +35,11 @@ extension Invitation {
     issuer = wire.issuer
     issuerSerial = wire.issuerSerial.isEmpty ? nil : wire.issuerSerial
     expiresAt = Timestamp(wire: wire.expiresAt)
+    if wire.hasValidity { validity = Duration(wire: wire.validity) }
     unknown = UnknownFields(of: wire)
   }
 
-  fileprivate var wire: Warren_V1_Invitation {
+  package var wire: Warren_V1_Invitation {
     .with {
       $0.codeHash = codeHash
       $0.name = name
@@ -45,6 +48,7 @@ extension Invitation {
       $0.issuer = issuer
       $0.issuerSerial = issuerSerial ?? ""
       $0.expiresAt = expiresAt.wire
+      if let validity { $0.validity = validity.wire }
       $0.restore(unknown)
     }
   }

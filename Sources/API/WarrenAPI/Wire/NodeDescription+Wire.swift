@@ -12,6 +12,7 @@ extension NodeDescription {
     if wire.hasFloatingAddress { floatingAddress = AddressStatus(wire: wire.floatingAddress) }
     dataDirectory = wire.dataDirectory
     bootID = wire.bootID
+    if wire.hasOutage { outage = Duration(wire: wire.outage) }
     if wire.hasDevices { devices = NodeDevices(wire: wire.devices) }
     unknown = UnknownFields(of: wire)
   }
@@ -31,6 +32,7 @@ extension NodeDescription {
       if let floatingAddress { $0.floatingAddress = floatingAddress.wire }
       $0.dataDirectory = dataDirectory
       $0.bootID = bootID
+      if let outage { $0.outage = outage.wire }
       if let devices { $0.devices = devices.wire }
       $0.restore(unknown)
     }

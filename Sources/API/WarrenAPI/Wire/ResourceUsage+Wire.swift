@@ -13,6 +13,7 @@ extension ResourceUsage {
     (memoryBytes, memoryLimitBytes) = (wire.memoryBytes, wire.memoryLimitBytes)
     (networkReceivedBytes, networkSentBytes) = (wire.networkReceivedBytes, wire.networkSentBytes)
     (diskReadBytes, diskWrittenBytes) = (wire.diskReadBytes, wire.diskWrittenBytes)
+    cacheBytes = wire.cacheBytes
   }
 
   package func wire(on node: NodeID) -> Warren_V1_Usage {
@@ -29,6 +30,7 @@ extension ResourceUsage {
       $0.cpuSeconds = cpuSeconds
       $0.processes = UInt32(clamping: processes)
       $0.memoryBytes = memoryBytes
+      $0.cacheBytes = cacheBytes
       $0.memoryLimitBytes = memoryLimitBytes
       $0.networkReceivedBytes = networkReceivedBytes
       $0.networkSentBytes = networkSentBytes
@@ -36,4 +38,9 @@ extension ResourceUsage {
       $0.diskWrittenBytes = diskWrittenBytes
     }
   }
+}
+
+extension Warren_V1_Usage {
+  /// The memory that every view shows. The cache is left out, because reading a large file is no growth.
+  package var memoryWithoutCache: Int64 { max(memoryBytes - cacheBytes, 0) }
 }

@@ -199,6 +199,12 @@ package nonisolated struct Warren_V1_IssuedContext: @unchecked Sendable {
     set {_uniqueStorage()._browser = newValue}
   }
 
+  /// of a login: "Firefox on Android, 192.0.2.7", as the dashboard's process reported it
+  package var client: String {
+    get {_storage._client}
+    set {_uniqueStorage()._client = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -414,7 +420,7 @@ nonisolated extension Warren_V1_AuditResult: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".IssuedContext"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}serial\0\u{1}meta\0\u{1}name\0\u{1}role\0\u{1}stacks\0\u{1}issuer\0\u{1}ancestors\0\u{3}expires_at\0\u{3}last_used_at\0\u{3}revoked_at\0\u{1}browser\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}serial\0\u{1}meta\0\u{1}name\0\u{1}role\0\u{1}stacks\0\u{1}issuer\0\u{1}ancestors\0\u{3}expires_at\0\u{3}last_used_at\0\u{3}revoked_at\0\u{1}browser\0\u{1}client\0")
 
   fileprivate class _StorageClass {
     var _serial: String = String()
@@ -428,6 +434,7 @@ nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProto
     var _lastUsedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _revokedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _browser: Bool = false
+    var _client: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -449,6 +456,7 @@ nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProto
       _lastUsedAt = source._lastUsedAt
       _revokedAt = source._revokedAt
       _browser = source._browser
+      _client = source._client
     }
   }
 
@@ -478,6 +486,7 @@ nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProto
         case 9: try { try decoder.decodeSingularMessageField(value: &_storage._lastUsedAt) }()
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._revokedAt) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._browser) }()
+        case 12: try { try decoder.decodeSingularStringField(value: &_storage._client) }()
         default: break
         }
       }
@@ -523,6 +532,9 @@ nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProto
       if _storage._browser != false {
         try visitor.visitSingularBoolField(value: _storage._browser, fieldNumber: 11)
       }
+      if !_storage._client.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._client, fieldNumber: 12)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -543,6 +555,7 @@ nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProto
         if _storage._lastUsedAt != rhs_storage._lastUsedAt {return false}
         if _storage._revokedAt != rhs_storage._revokedAt {return false}
         if _storage._browser != rhs_storage._browser {return false}
+        if _storage._client != rhs_storage._client {return false}
         return true
       }
       if !storagesAreEqual {return false}

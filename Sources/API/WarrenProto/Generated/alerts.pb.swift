@@ -457,6 +457,9 @@ package nonisolated struct Warren_V1_GetStatusResponse: Sendable {
   /// The same for backups and operations that failed. They are apart, because older clients take each incident for a task's.
   package var failedWork: [Warren_V1_Incident] = []
 
+  /// of the last day: machines that went down without a shutdown
+  package var outages: [Warren_V1_Incident] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -489,11 +492,25 @@ package nonisolated struct Warren_V1_Incident: Sendable {
   /// in place of a service, such as "update of stack shop"
   package var work: String = String()
 
+  /// in place of a service, for the action "outage"
+  package var nodeID: String = String()
+
+  /// of all its outages
+  package var length: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_length ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_length = newValue}
+  }
+  /// Returns true if `length` has been explicitly set.
+  package var hasLength: Bool {self._length != nil}
+  /// Clears the value of `length`. Subsequent reads from it will return its default value.
+  package mutating func clearLength() {self._length = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _lastAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _length: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 /// Something that is not protected. It is not a fault, and sends no alert.
@@ -1190,7 +1207,7 @@ nonisolated extension Warren_V1_GetStatusRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0\u{1}gaps\0\u{3}drained_nodes\0\u{3}rebooting_nodes\0\u{1}incidents\0\u{3}failed_work\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0\u{1}gaps\0\u{3}drained_nodes\0\u{3}rebooting_nodes\0\u{1}incidents\0\u{3}failed_work\0\u{1}outages\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1209,6 +1226,7 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
       case 9: try { try decoder.decodeRepeatedStringField(value: &self.rebootingNodes) }()
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.incidents) }()
       case 11: try { try decoder.decodeRepeatedMessageField(value: &self.failedWork) }()
+      case 12: try { try decoder.decodeRepeatedMessageField(value: &self.outages) }()
       default: break
       }
     }
@@ -1252,6 +1270,9 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
     if !self.failedWork.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.failedWork, fieldNumber: 11)
     }
+    if !self.outages.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.outages, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1267,6 +1288,7 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
     if lhs.rebootingNodes != rhs.rebootingNodes {return false}
     if lhs.incidents != rhs.incidents {return false}
     if lhs.failedWork != rhs.failedWork {return false}
+    if lhs.outages != rhs.outages {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1274,7 +1296,7 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_Incident: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Incident"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}action\0\u{1}count\0\u{3}last_at\0\u{1}work\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}action\0\u{1}count\0\u{3}last_at\0\u{1}work\0\u{3}node_id\0\u{1}length\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1287,6 +1309,8 @@ nonisolated extension Warren_V1_Incident: SwiftProtobuf.Message, SwiftProtobuf._
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._lastAt) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.work) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._length) }()
       default: break
       }
     }
@@ -1312,6 +1336,12 @@ nonisolated extension Warren_V1_Incident: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.work.isEmpty {
       try visitor.visitSingularStringField(value: self.work, fieldNumber: 5)
     }
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 6)
+    }
+    try { if let v = self._length {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1321,6 +1351,8 @@ nonisolated extension Warren_V1_Incident: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.count != rhs.count {return false}
     if lhs._lastAt != rhs._lastAt {return false}
     if lhs.work != rhs.work {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs._length != rhs._length {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

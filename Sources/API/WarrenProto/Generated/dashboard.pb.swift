@@ -47,6 +47,9 @@ package nonisolated struct Warren_V1_DashboardSettings: Sendable {
 
   package var invitations: [Warren_V1_Invitation] = []
 
+  /// its links have a manager's IP address in place of the machine's name
+  package var linksByAddress: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -81,11 +84,22 @@ package nonisolated struct Warren_V1_Invitation: Sendable {
   /// Clears the value of `expiresAt`. Subsequent reads from it will return its default value.
   package mutating func clearExpiresAt() {self._expiresAt = nil}
 
+  /// of the login; absent = 30 days
+  package var validity: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_validity ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_validity = newValue}
+  }
+  /// Returns true if `validity` has been explicitly set.
+  package var hasValidity: Bool {self._validity != nil}
+  /// Clears the value of `validity`. Subsequent reads from it will return its default value.
+  package mutating func clearValidity() {self._validity = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _expiresAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _validity: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 /// An absent field keeps its value, and an empty one returns to its default.
@@ -197,9 +211,21 @@ package nonisolated struct Warren_V1_InviteRequest: Sendable {
   /// of a deployer
   package var stacks: [String] = []
 
+  /// of the login; absent = a year; needs feature level 14
+  package var validity: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_validity ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_validity = newValue}
+  }
+  /// Returns true if `validity` has been explicitly set.
+  package var hasValidity: Bool {self._validity != nil}
+  /// Clears the value of `validity`. Subsequent reads from it will return its default value.
+  package mutating func clearValidity() {self._validity = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _validity: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 package nonisolated struct Warren_V1_InviteResponse: Sendable {
@@ -226,6 +252,29 @@ package nonisolated struct Warren_V1_InviteResponse: Sendable {
   fileprivate var _expiresAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
+package nonisolated struct Warren_V1_ListInvitationsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_ListInvitationsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// that can still be used, without code_hash
+  package var invitations: [Warren_V1_Invitation] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Warren_V1_AcceptInvitationRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -235,6 +284,9 @@ package nonisolated struct Warren_V1_AcceptInvitationRequest: Sendable {
 
   /// only its key is used
   package var certificateRequest: Data = Data()
+
+  /// as IssuedContext.client
+  package var client: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -266,9 +318,21 @@ package nonisolated struct Warren_V1_GetCallerResponse: Sendable {
   /// that the caller may call
   package var methods: [String] = []
 
+  /// of a browser's login, once it is time to renew that
+  package var expiresAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_expiresAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_expiresAt = newValue}
+  }
+  /// Returns true if `expiresAt` has been explicitly set.
+  package var hasExpiresAt: Bool {self._expiresAt != nil}
+  /// Clears the value of `expiresAt`. Subsequent reads from it will return its default value.
+  package mutating func clearExpiresAt() {self._expiresAt = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _expiresAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_LogOutRequest: Sendable {
@@ -297,7 +361,7 @@ fileprivate nonisolated let _protobuf_package = "warren.v1"
 
 nonisolated extension Warren_V1_DashboardSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DashboardSettings"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}host\0\u{1}listen\0\u{3}proxy_url\0\u{3}sealed_keys\0\u{1}invitations\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}host\0\u{1}listen\0\u{3}proxy_url\0\u{3}sealed_keys\0\u{1}invitations\0\u{3}links_by_address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -310,6 +374,7 @@ nonisolated extension Warren_V1_DashboardSettings: SwiftProtobuf.Message, SwiftP
       case 3: try { try decoder.decodeSingularStringField(value: &self.proxyURL) }()
       case 4: try { try decoder.decodeSingularBytesField(value: &self.sealedKeys) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.invitations) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.linksByAddress) }()
       default: break
       }
     }
@@ -331,6 +396,9 @@ nonisolated extension Warren_V1_DashboardSettings: SwiftProtobuf.Message, SwiftP
     if !self.invitations.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.invitations, fieldNumber: 5)
     }
+    if self.linksByAddress != false {
+      try visitor.visitSingularBoolField(value: self.linksByAddress, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -340,6 +408,7 @@ nonisolated extension Warren_V1_DashboardSettings: SwiftProtobuf.Message, SwiftP
     if lhs.proxyURL != rhs.proxyURL {return false}
     if lhs.sealedKeys != rhs.sealedKeys {return false}
     if lhs.invitations != rhs.invitations {return false}
+    if lhs.linksByAddress != rhs.linksByAddress {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -347,7 +416,7 @@ nonisolated extension Warren_V1_DashboardSettings: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_Invitation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Invitation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}code_hash\0\u{1}name\0\u{1}role\0\u{1}stacks\0\u{1}issuer\0\u{3}issuer_serial\0\u{3}expires_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}code_hash\0\u{1}name\0\u{1}role\0\u{1}stacks\0\u{1}issuer\0\u{3}issuer_serial\0\u{3}expires_at\0\u{1}validity\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -362,6 +431,7 @@ nonisolated extension Warren_V1_Invitation: SwiftProtobuf.Message, SwiftProtobuf
       case 5: try { try decoder.decodeSingularStringField(value: &self.issuer) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.issuerSerial) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._expiresAt) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._validity) }()
       default: break
       }
     }
@@ -393,6 +463,9 @@ nonisolated extension Warren_V1_Invitation: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._expiresAt {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     } }()
+    try { if let v = self._validity {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -404,6 +477,7 @@ nonisolated extension Warren_V1_Invitation: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.issuer != rhs.issuer {return false}
     if lhs.issuerSerial != rhs.issuerSerial {return false}
     if lhs._expiresAt != rhs._expiresAt {return false}
+    if lhs._validity != rhs._validity {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -563,7 +637,7 @@ nonisolated extension Warren_V1_DisableDashboardResponse: SwiftProtobuf.Message,
 
 nonisolated extension Warren_V1_InviteRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".InviteRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}role\0\u{1}stacks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}role\0\u{1}stacks\0\u{1}validity\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -574,12 +648,17 @@ nonisolated extension Warren_V1_InviteRequest: SwiftProtobuf.Message, SwiftProto
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularEnumField(value: &self.role) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.stacks) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._validity) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
@@ -589,6 +668,9 @@ nonisolated extension Warren_V1_InviteRequest: SwiftProtobuf.Message, SwiftProto
     if !self.stacks.isEmpty {
       try visitor.visitRepeatedStringField(value: self.stacks, fieldNumber: 3)
     }
+    try { if let v = self._validity {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -596,6 +678,7 @@ nonisolated extension Warren_V1_InviteRequest: SwiftProtobuf.Message, SwiftProto
     if lhs.name != rhs.name {return false}
     if lhs.role != rhs.role {return false}
     if lhs.stacks != rhs.stacks {return false}
+    if lhs._validity != rhs._validity {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -640,9 +723,58 @@ nonisolated extension Warren_V1_InviteResponse: SwiftProtobuf.Message, SwiftProt
   }
 }
 
+nonisolated extension Warren_V1_ListInvitationsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListInvitationsRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ListInvitationsRequest, rhs: Warren_V1_ListInvitationsRequest) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ListInvitationsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListInvitationsResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}invitations\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.invitations) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.invitations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.invitations, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ListInvitationsResponse, rhs: Warren_V1_ListInvitationsResponse) -> Bool {
+    if lhs.invitations != rhs.invitations {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Warren_V1_AcceptInvitationRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AcceptInvitationRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{3}certificate_request\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{3}certificate_request\0\u{1}client\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -652,6 +784,7 @@ nonisolated extension Warren_V1_AcceptInvitationRequest: SwiftProtobuf.Message, 
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.code) }()
       case 2: try { try decoder.decodeSingularBytesField(value: &self.certificateRequest) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.client) }()
       default: break
       }
     }
@@ -664,12 +797,16 @@ nonisolated extension Warren_V1_AcceptInvitationRequest: SwiftProtobuf.Message, 
     if !self.certificateRequest.isEmpty {
       try visitor.visitSingularBytesField(value: self.certificateRequest, fieldNumber: 2)
     }
+    if !self.client.isEmpty {
+      try visitor.visitSingularStringField(value: self.client, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_AcceptInvitationRequest, rhs: Warren_V1_AcceptInvitationRequest) -> Bool {
     if lhs.code != rhs.code {return false}
     if lhs.certificateRequest != rhs.certificateRequest {return false}
+    if lhs.client != rhs.client {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -696,7 +833,7 @@ nonisolated extension Warren_V1_GetCallerRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_GetCallerResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetCallerResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}role\0\u{1}browser\0\u{1}methods\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}role\0\u{1}browser\0\u{1}methods\0\u{3}expires_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -708,12 +845,17 @@ nonisolated extension Warren_V1_GetCallerResponse: SwiftProtobuf.Message, SwiftP
       case 2: try { try decoder.decodeSingularEnumField(value: &self.role) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.browser) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.methods) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._expiresAt) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
@@ -726,6 +868,9 @@ nonisolated extension Warren_V1_GetCallerResponse: SwiftProtobuf.Message, SwiftP
     if !self.methods.isEmpty {
       try visitor.visitRepeatedStringField(value: self.methods, fieldNumber: 4)
     }
+    try { if let v = self._expiresAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -734,6 +879,7 @@ nonisolated extension Warren_V1_GetCallerResponse: SwiftProtobuf.Message, SwiftP
     if lhs.role != rhs.role {return false}
     if lhs.browser != rhs.browser {return false}
     if lhs.methods != rhs.methods {return false}
+    if lhs._expiresAt != rhs._expiresAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

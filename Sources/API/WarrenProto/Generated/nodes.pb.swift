@@ -645,6 +645,16 @@ package nonisolated struct Warren_V1_NodeDescription: @unchecked Sendable {
     set {_uniqueStorage()._bootID = newValue}
   }
 
+  /// For how long the node was away before its daemon started, if that had not stopped in order.
+  package var outage: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._outage ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._outage = newValue}
+  }
+  /// Returns true if `outage` has been explicitly set.
+  package var hasOutage: Bool {_storage._outage != nil}
+  /// Clears the value of `outage`. Subsequent reads from it will return its default value.
+  package mutating func clearOutage() {_uniqueStorage()._outage = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1602,7 +1612,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeDescription"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hostname\0\u{1}os\0\u{1}architecture\0\u{1}resources\0\u{3}runtime_version\0\u{3}warren_version\0\u{1}kernel\0\u{3}feature_level\0\u{1}underlay\0\u{3}own_ports\0\u{3}data_directory\0\u{1}devices\0\u{3}boot_id\0\u{4}S\u{2}floating_address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hostname\0\u{1}os\0\u{1}architecture\0\u{1}resources\0\u{3}runtime_version\0\u{3}warren_version\0\u{1}kernel\0\u{3}feature_level\0\u{1}underlay\0\u{3}own_ports\0\u{3}data_directory\0\u{1}devices\0\u{3}boot_id\0\u{1}outage\0\u{4}R\u{2}floating_address\0")
 
   fileprivate class _StorageClass {
     var _hostname: String = String()
@@ -1619,6 +1629,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
     var _floatingAddress: Warren_V1_AddressStatus? = nil
     var _devices: Warren_V1_NodeDevices? = nil
     var _bootID: String = String()
+    var _outage: SwiftProtobuf.Google_Protobuf_Duration? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1643,6 +1654,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
       _floatingAddress = source._floatingAddress
       _devices = source._devices
       _bootID = source._bootID
+      _outage = source._outage
     }
   }
 
@@ -1674,6 +1686,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
         case 11: try { try decoder.decodeSingularStringField(value: &_storage._dataDirectory) }()
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._devices) }()
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._bootID) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._outage) }()
         case 160: try { try decoder.decodeSingularMessageField(value: &_storage._floatingAddress) }()
         default: break
         }
@@ -1726,6 +1739,9 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
       if !_storage._bootID.isEmpty {
         try visitor.visitSingularStringField(value: _storage._bootID, fieldNumber: 13)
       }
+      try { if let v = _storage._outage {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
       try { if let v = _storage._floatingAddress {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
       } }()
@@ -1752,6 +1768,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
         if _storage._floatingAddress != rhs_storage._floatingAddress {return false}
         if _storage._devices != rhs_storage._devices {return false}
         if _storage._bootID != rhs_storage._bootID {return false}
+        if _storage._outage != rhs_storage._outage {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -266,11 +266,89 @@ package nonisolated struct Warren_V1_Service: @unchecked Sendable {
   /// Clears the value of `imageCheck`. Subsequent reads from it will return its default value.
   package mutating func clearImageCheck() {_uniqueStorage()._imageCheck = nil}
 
+  /// in answers of the API only
+  package var state: Warren_V1_ServiceState {
+    get {_storage._state ?? Warren_V1_ServiceState()}
+    set {_uniqueStorage()._state = newValue}
+  }
+  /// Returns true if `state` has been explicitly set.
+  package var hasState: Bool {_storage._state != nil}
+  /// Clears the value of `state`. Subsequent reads from it will return its default value.
+  package mutating func clearState() {_uniqueStorage()._state = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// What a service is doing, in a word or two. Its conditions say what is wrong with it.
+package nonisolated struct Warren_V1_ServiceState: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var level: Warren_V1_ServiceState.Level = .unspecified
+
+  /// "running", "scheduled", "completed", "stopped", "updating", …
+  package var text: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum Level: SwiftProtobuf.Enum, Swift.CaseIterable {
+    package typealias RawValue = Int
+    case unspecified // = 0
+    case good // = 1
+
+    /// it does not run, on purpose
+    case idle // = 2
+    case busy // = 3
+    case warning // = 4
+    case bad // = 5
+    case UNRECOGNIZED(Int)
+
+    package init() {
+      self = .unspecified
+    }
+
+    package init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .unspecified
+      case 1: self = .good
+      case 2: self = .idle
+      case 3: self = .busy
+      case 4: self = .warning
+      case 5: self = .bad
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    package var rawValue: Int {
+      switch self {
+      case .unspecified: return 0
+      case .good: return 1
+      case .idle: return 2
+      case .busy: return 3
+      case .warning: return 4
+      case .bad: return 5
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    package static let allCases: [Warren_V1_ServiceState.Level] = [
+      .unspecified,
+      .good,
+      .idle,
+      .busy,
+      .warning,
+      .bad,
+    ]
+
+  }
+
+  package init() {}
 }
 
 package nonisolated struct Warren_V1_ScheduleState: Sendable {
@@ -773,6 +851,9 @@ package nonisolated struct Warren_V1_ControlServicesRequest: Sendable {
   /// in place of the containers' stop signal; needs feature level 14
   package var signal: String = String()
 
+  /// in place of `services`: those of its services that the action covers; needs feature level 14
+  package var stack: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum Action: SwiftProtobuf.Enum, Swift.CaseIterable {
@@ -1068,7 +1149,7 @@ nonisolated extension Warren_V1_RolloutState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Service"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0\u{3}image_check\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0\u{3}image_check\0\u{1}state\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1091,6 +1172,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
     var _scheduleState: Warren_V1_ScheduleState? = nil
     var _portNodeID: String = String()
     var _imageCheck: Warren_V1_ImageCheck? = nil
+    var _state: Warren_V1_ServiceState? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1121,6 +1203,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       _scheduleState = source._scheduleState
       _portNodeID = source._portNodeID
       _imageCheck = source._imageCheck
+      _state = source._state
     }
   }
 
@@ -1159,6 +1242,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         case 18: try { try decoder.decodeSingularMessageField(value: &_storage._scheduleState) }()
         case 19: try { try decoder.decodeSingularStringField(value: &_storage._portNodeID) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._imageCheck) }()
+        case 21: try { try decoder.decodeSingularMessageField(value: &_storage._state) }()
         default: break
         }
       }
@@ -1231,6 +1315,9 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._imageCheck {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
       } }()
+      try { if let v = _storage._state {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1260,6 +1347,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._scheduleState != rhs_storage._scheduleState {return false}
         if _storage._portNodeID != rhs_storage._portNodeID {return false}
         if _storage._imageCheck != rhs_storage._imageCheck {return false}
+        if _storage._state != rhs_storage._state {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1267,6 +1355,45 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
+}
+
+nonisolated extension Warren_V1_ServiceState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ServiceState"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}level\0\u{1}text\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.level) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.text) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.level != .unspecified {
+      try visitor.visitSingularEnumField(value: self.level, fieldNumber: 1)
+    }
+    if !self.text.isEmpty {
+      try visitor.visitSingularStringField(value: self.text, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ServiceState, rhs: Warren_V1_ServiceState) -> Bool {
+    if lhs.level != rhs.level {return false}
+    if lhs.text != rhs.text {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ServiceState.Level: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0LEVEL_UNSPECIFIED\0\u{1}LEVEL_GOOD\0\u{1}LEVEL_IDLE\0\u{1}LEVEL_BUSY\0\u{1}LEVEL_WARNING\0\u{1}LEVEL_BAD\0")
 }
 
 nonisolated extension Warren_V1_ScheduleState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -1979,7 +2106,7 @@ nonisolated extension Warren_V1_UpdateServiceResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_ControlServicesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ControlServicesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}action\0\u{1}grace\0\u{3}request_id\0\u{1}signal\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}action\0\u{1}grace\0\u{3}request_id\0\u{1}signal\0\u{1}stack\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1992,6 +2119,7 @@ nonisolated extension Warren_V1_ControlServicesRequest: SwiftProtobuf.Message, S
       case 3: try { try decoder.decodeSingularMessageField(value: &self._grace) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.signal) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.stack) }()
       default: break
       }
     }
@@ -2017,6 +2145,9 @@ nonisolated extension Warren_V1_ControlServicesRequest: SwiftProtobuf.Message, S
     if !self.signal.isEmpty {
       try visitor.visitSingularStringField(value: self.signal, fieldNumber: 5)
     }
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2026,6 +2157,7 @@ nonisolated extension Warren_V1_ControlServicesRequest: SwiftProtobuf.Message, S
     if lhs._grace != rhs._grace {return false}
     if lhs.requestID != rhs.requestID {return false}
     if lhs.signal != rhs.signal {return false}
+    if lhs.stack != rhs.stack {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1126,6 +1126,9 @@ package nonisolated struct Warren_V1_GetStackResponse: Sendable {
   /// newest first
   package var deploys: [Warren_V1_StackDeploy] = []
 
+  /// as in StackSummary
+  package var commit: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3083,7 +3086,7 @@ nonisolated extension Warren_V1_GetStackRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_GetStackResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetStackResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}deploys\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}deploys\0\u{1}commit\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3093,6 +3096,7 @@ nonisolated extension Warren_V1_GetStackResponse: SwiftProtobuf.Message, SwiftPr
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._stack) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.deploys) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.commit) }()
       default: break
       }
     }
@@ -3109,12 +3113,16 @@ nonisolated extension Warren_V1_GetStackResponse: SwiftProtobuf.Message, SwiftPr
     if !self.deploys.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.deploys, fieldNumber: 2)
     }
+    if !self.commit.isEmpty {
+      try visitor.visitSingularStringField(value: self.commit, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_GetStackResponse, rhs: Warren_V1_GetStackResponse) -> Bool {
     if lhs._stack != rhs._stack {return false}
     if lhs.deploys != rhs.deploys {return false}
+    if lhs.commit != rhs.commit {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -483,11 +483,25 @@ package nonisolated struct Warren_V1_StreamEventsRequest: Sendable {
   /// Clears the value of `since`. Subsequent reads from it will return its default value.
   package mutating func clearSince() {self._since = nil}
 
+  /// With `since`. Managers below feature level 14 ignore these.
+  package var until: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_until ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_until = newValue}
+  }
+  /// Returns true if `until` has been explicitly set.
+  package var hasUntil: Bool {self._until != nil}
+  /// Clears the value of `until`. Subsequent reads from it will return its default value.
+  package mutating func clearUntil() {self._until = nil}
+
+  /// without routine events, such as a task starting
+  package var notable: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _until: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_Event: Sendable {
@@ -531,11 +545,22 @@ package nonisolated struct Warren_V1_Event: Sendable {
   /// the command that shows more
   package var nextStep: String = String()
 
+  /// of an outage
+  package var length: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_length ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_length = newValue}
+  }
+  /// Returns true if `length` has been explicitly set.
+  package var hasLength: Bool {self._length != nil}
+  /// Clears the value of `length`. Subsequent reads from it will return its default value.
+  package mutating func clearLength() {self._length = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _at: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _length: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -1319,7 +1344,7 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_StreamEventsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StreamEventsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}follow\0\u{1}kinds\0\u{1}since\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}follow\0\u{1}kinds\0\u{1}since\0\u{1}until\0\u{1}notable\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1330,6 +1355,8 @@ nonisolated extension Warren_V1_StreamEventsRequest: SwiftProtobuf.Message, Swif
       case 1: try { try decoder.decodeSingularBoolField(value: &self.follow) }()
       case 2: try { try decoder.decodeRepeatedEnumField(value: &self.kinds) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._until) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.notable) }()
       default: break
       }
     }
@@ -1349,6 +1376,12 @@ nonisolated extension Warren_V1_StreamEventsRequest: SwiftProtobuf.Message, Swif
     try { if let v = self._since {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
+    try { if let v = self._until {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if self.notable != false {
+      try visitor.visitSingularBoolField(value: self.notable, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1356,6 +1389,8 @@ nonisolated extension Warren_V1_StreamEventsRequest: SwiftProtobuf.Message, Swif
     if lhs.follow != rhs.follow {return false}
     if lhs.kinds != rhs.kinds {return false}
     if lhs._since != rhs._since {return false}
+    if lhs._until != rhs._until {return false}
+    if lhs.notable != rhs.notable {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1363,7 +1398,7 @@ nonisolated extension Warren_V1_StreamEventsRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Event"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}at\0\u{1}kind\0\u{1}action\0\u{1}id\0\u{1}name\0\u{3}node_id\0\u{1}message\0\u{1}index\0\u{1}caller\0\u{1}stack\0\u{1}services\0\u{3}next_step\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}at\0\u{1}kind\0\u{1}action\0\u{1}id\0\u{1}name\0\u{3}node_id\0\u{1}message\0\u{1}index\0\u{1}caller\0\u{1}stack\0\u{1}services\0\u{3}next_step\0\u{1}length\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1383,6 +1418,7 @@ nonisolated extension Warren_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 10: try { try decoder.decodeSingularStringField(value: &self.stack) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
       case 12: try { try decoder.decodeSingularStringField(value: &self.nextStep) }()
+      case 13: try { try decoder.decodeSingularMessageField(value: &self._length) }()
       default: break
       }
     }
@@ -1429,6 +1465,9 @@ nonisolated extension Warren_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.nextStep.isEmpty {
       try visitor.visitSingularStringField(value: self.nextStep, fieldNumber: 12)
     }
+    try { if let v = self._length {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1445,6 +1484,7 @@ nonisolated extension Warren_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.stack != rhs.stack {return false}
     if lhs.services != rhs.services {return false}
     if lhs.nextStep != rhs.nextStep {return false}
+    if lhs._length != rhs._length {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -914,12 +914,23 @@ package nonisolated struct Warren_V1_ServiceLogsRequest: Sendable {
   /// Clears the value of `since`. Subsequent reads from it will return its default value.
   package mutating func clearSince() {self._since = nil}
 
+  /// The log ends before this time, also for `tail`. Not with `follow`. Nodes below feature level 14 ignore it.
+  package var until: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_until ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_until = newValue}
+  }
+  /// Returns true if `until` has been explicitly set.
+  package var hasUntil: Bool {self._until != nil}
+  /// Clears the value of `until`. Subsequent reads from it will return its default value.
+  package mutating func clearUntil() {self._until = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _tail: UInt32? = nil
   fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _until: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_LogEntry: Sendable {
@@ -1155,6 +1166,9 @@ package nonisolated struct Warren_V1_ListUsageRequest: Sendable {
 
   /// empty = all, and the nodes
   package var services: [String] = []
+
+  /// only what this node has recorded; needs feature level 14
+  package var nodeID: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1441,6 +1455,12 @@ package nonisolated struct Warren_V1_Usage: @unchecked Sendable {
   package var tasks: UInt32 {
     get {_storage._tasks}
     set {_uniqueStorage()._tasks = newValue}
+  }
+
+  /// set by the API: the part of memory_bytes that the kernel can drop
+  package var cacheBytes: Int64 {
+    get {_storage._cacheBytes}
+    set {_uniqueStorage()._cacheBytes = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2625,7 +2645,7 @@ nonisolated extension Warren_V1_ExitStatus: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceLogsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}task\0\u{1}follow\0\u{1}tail\0\u{1}since\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}task\0\u{1}follow\0\u{1}tail\0\u{1}since\0\u{1}until\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2638,6 +2658,7 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
       case 3: try { try decoder.decodeSingularBoolField(value: &self.follow) }()
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self._tail) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._until) }()
       default: break
       }
     }
@@ -2663,6 +2684,9 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
     try { if let v = self._since {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
+    try { if let v = self._until {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2672,6 +2696,7 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
     if lhs.follow != rhs.follow {return false}
     if lhs._tail != rhs._tail {return false}
     if lhs._since != rhs._since {return false}
+    if lhs._until != rhs._until {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3008,7 +3033,7 @@ nonisolated extension Warren_V1_WatchTasksResponse.Kind: SwiftProtobuf._ProtoNam
 
 nonisolated extension Warren_V1_ListUsageRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListUsageRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}since\0\u{1}points\0\u{1}services\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}since\0\u{1}points\0\u{1}services\0\u{3}node_id\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3019,6 +3044,7 @@ nonisolated extension Warren_V1_ListUsageRequest: SwiftProtobuf.Message, SwiftPr
       case 1: try { try decoder.decodeSingularMessageField(value: &self._since) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.points) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       default: break
       }
     }
@@ -3038,6 +3064,9 @@ nonisolated extension Warren_V1_ListUsageRequest: SwiftProtobuf.Message, SwiftPr
     if !self.services.isEmpty {
       try visitor.visitRepeatedStringField(value: self.services, fieldNumber: 3)
     }
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3045,6 +3074,7 @@ nonisolated extension Warren_V1_ListUsageRequest: SwiftProtobuf.Message, SwiftPr
     if lhs._since != rhs._since {return false}
     if lhs.points != rhs.points {return false}
     if lhs.services != rhs.services {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3318,7 +3348,7 @@ nonisolated extension Warren_V1_UsagePeriod: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_Usage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Usage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{3}task_id\0\u{3}container_id\0\u{1}service\0\u{1}stack\0\u{1}slot\0\u{1}at\0\u{3}cpu_seconds\0\u{3}memory_bytes\0\u{3}memory_limit_bytes\0\u{3}network_received_bytes\0\u{3}network_sent_bytes\0\u{3}disk_read_bytes\0\u{3}disk_written_bytes\0\u{1}processes\0\u{1}name\0\u{3}cpu_percent\0\u{1}tasks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{3}task_id\0\u{3}container_id\0\u{1}service\0\u{1}stack\0\u{1}slot\0\u{1}at\0\u{3}cpu_seconds\0\u{3}memory_bytes\0\u{3}memory_limit_bytes\0\u{3}network_received_bytes\0\u{3}network_sent_bytes\0\u{3}disk_read_bytes\0\u{3}disk_written_bytes\0\u{1}processes\0\u{1}name\0\u{3}cpu_percent\0\u{1}tasks\0\u{3}cache_bytes\0")
 
   fileprivate class _StorageClass {
     var _nodeID: String = String()
@@ -3339,6 +3369,7 @@ nonisolated extension Warren_V1_Usage: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _name: String = String()
     var _cpuPercent: Double? = nil
     var _tasks: UInt32 = 0
+    var _cacheBytes: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3367,6 +3398,7 @@ nonisolated extension Warren_V1_Usage: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _name = source._name
       _cpuPercent = source._cpuPercent
       _tasks = source._tasks
+      _cacheBytes = source._cacheBytes
     }
   }
 
@@ -3403,6 +3435,7 @@ nonisolated extension Warren_V1_Usage: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 16: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
         case 17: try { try decoder.decodeSingularDoubleField(value: &_storage._cpuPercent) }()
         case 18: try { try decoder.decodeSingularUInt32Field(value: &_storage._tasks) }()
+        case 19: try { try decoder.decodeSingularInt64Field(value: &_storage._cacheBytes) }()
         default: break
         }
       }
@@ -3469,6 +3502,9 @@ nonisolated extension Warren_V1_Usage: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if _storage._tasks != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._tasks, fieldNumber: 18)
       }
+      if _storage._cacheBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._cacheBytes, fieldNumber: 19)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3496,6 +3532,7 @@ nonisolated extension Warren_V1_Usage: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._name != rhs_storage._name {return false}
         if _storage._cpuPercent != rhs_storage._cpuPercent {return false}
         if _storage._tasks != rhs_storage._tasks {return false}
+        if _storage._cacheBytes != rhs_storage._cacheBytes {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -1418,6 +1418,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ListInvitations" metadata.
+        package enum ListInvitations: Sendable {
+            /// Request type for "ListInvitations".
+            package typealias Input = Warren_V1_ListInvitationsRequest
+            /// Response type for "ListInvitations".
+            package typealias Output = Warren_V1_ListInvitationsResponse
+            /// Descriptor for "ListInvitations".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ListInvitations",
+                type: .unary
+            )
+        }
         /// Namespace for "AcceptInvitation" metadata.
         package enum AcceptInvitation: Sendable {
             /// Request type for "AcceptInvitation".
@@ -1683,6 +1696,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             EnableDashboard.descriptor,
             DisableDashboard.descriptor,
             Invite.descriptor,
+            ListInvitations.descriptor,
             AcceptInvitation.descriptor,
             GetCaller.descriptor,
             LogOut.descriptor,
@@ -3458,6 +3472,20 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_InviteRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_InviteResponse>
+
+        /// Handle the "ListInvitations" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ListInvitationsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ListInvitationsResponse` messages.
+        func listInvitations(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ListInvitationsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListInvitationsResponse>
 
         /// Handle the "AcceptInvitation" method.
         ///
@@ -5389,6 +5417,20 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_InviteRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_InviteResponse>
+
+        /// Handle the "ListInvitations" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListInvitationsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_ListInvitationsResponse` message.
+        func listInvitations(
+            request: GRPCCore.ServerRequest<Warren_V1_ListInvitationsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListInvitationsResponse>
 
         /// Handle the "AcceptInvitation" method.
         ///
@@ -7334,6 +7376,20 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_InviteResponse
 
+        /// Handle the "ListInvitations" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ListInvitationsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_ListInvitationsResponse` to respond with.
+        func listInvitations(
+            request: Warren_V1_ListInvitationsRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_ListInvitationsResponse
+
         /// Handle the "AcceptInvitation" method.
         ///
         /// > Source IDL Documentation:
@@ -8704,6 +8760,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ListInvitations.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListInvitationsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListInvitationsResponse>(),
+            handler: { request, context in
+                try await self.listInvitations(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.AcceptInvitation.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_AcceptInvitationRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_IssueAdminCertificateResponse>(),
@@ -9990,6 +10057,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_InviteResponse> {
         let response = try await self.invite(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func listInvitations(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ListInvitationsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListInvitationsResponse> {
+        let response = try await self.listInvitations(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -11576,6 +11654,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_InviteResponse> {
         return GRPCCore.ServerResponse<Warren_V1_InviteResponse>(
             message: try await self.invite(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func listInvitations(
+        request: GRPCCore.ServerRequest<Warren_V1_ListInvitationsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListInvitationsResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_ListInvitationsResponse>(
+            message: try await self.listInvitations(
                 request: request.message,
                 context: context
             ),
@@ -14028,6 +14119,25 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_InviteResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_InviteResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListInvitations" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListInvitationsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListInvitationsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListInvitationsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listInvitations<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListInvitationsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListInvitationsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListInvitationsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListInvitationsResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "AcceptInvitation" method.
@@ -17711,6 +17821,36 @@ extension Warren_V1_WarrenAPI {
             )
         }
 
+        /// Call the "ListInvitations" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListInvitationsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListInvitationsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListInvitationsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func listInvitations<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListInvitationsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListInvitationsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListInvitationsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListInvitationsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ListInvitations.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "AcceptInvitation" method.
         ///
         /// > Source IDL Documentation:
@@ -20968,6 +21108,31 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_InviteRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_InviteResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListInvitations" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ListInvitationsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listInvitations<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ListInvitationsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListInvitationsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listInvitations(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListInvitationsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListInvitationsResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -24602,6 +24767,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.invite(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListInvitations" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listInvitations<Result>(
+        _ message: Warren_V1_ListInvitationsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListInvitationsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ListInvitationsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listInvitations(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClientKit
+import ClusterModel
 import CommandKit
 import WarrenAPI
 import WarrenProto
@@ -9,12 +10,13 @@ struct AccessInvite: AsyncParsableCommand {
     commandName: "invite", abstract: "Print a link that logs one browser in to the dashboard.",
     discussion: example(
       "warren access invite alice --role admin", "warren access invite bob --role deployer --stack shop",
-      note: "The link works once, for ten minutes. The login lasts 30 days, or until 'warren access revoke'."))
+      note: "The link works once, for ten minutes. 'warren access revoke' ends the login early."))
 
   @Argument(help: "The user's name in the audit log.") var name: String
   @Option(help: "A viewer reads state and logs. A deployer also controls its stacks, and an admin all.")
   var role: ContextExport.Role
   @Option(help: ArgumentHelp("A stack of the deployer (repeatable).", valueName: "name")) var stack: [String] = []
+  @Option(durationHelp: "How long the login lasts (default: 365d).") var validity: Duration?
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
@@ -27,9 +29,11 @@ struct AccessInvite: AsyncParsableCommand {
       $0.name = name
       $0.role = role.wire
       $0.stacks = stack
+      if let validity { $0.validity = validity.wire }
     }
     let answer = try await options.withClient { try await $0.invite(request, options.callOptions) }
     let text = "✓ Invited: \(name) (\(role.rawValue))\n  This link works once, for ten minutes:\n\(answer.link)\n"
     try format.print(answer, id: answer.link, text: text)
+    if format.isText { await QRCode.show(answer.link) }
   }
 }

@@ -49,6 +49,7 @@ struct DashboardEnable: AsyncParsableCommand {
     }
     Terminal.warnings(answer.warnings)
     try format.print(answer, id: answer.hasInvitation ? answer.invitation.link : answer.url, text: Self.text(answer))
+    if answer.hasInvitation, format.isText { await QRCode.show(answer.invitation.link) }
   }
 
   private static func text(_ answer: Warren_V1_EnableDashboardResponse) -> String {
@@ -57,10 +58,10 @@ struct DashboardEnable: AsyncParsableCommand {
       lines.append("  Its certificate is the cluster's own, so a browser may warn. Compare the SHA-256 fingerprint:")
       lines.append("  \(answer.fingerprint)")
     }
+    lines += ["", "To invite someone: warren access invite NAME --role viewer"]
     if answer.hasInvitation {
       lines += ["", "To log in as admin, open this link within ten minutes. It works once:", answer.invitation.link]
     }
-    lines += ["", "To invite someone: warren access invite NAME --role viewer"]
     return lines.joined(separator: "\n") + "\n"
   }
 }

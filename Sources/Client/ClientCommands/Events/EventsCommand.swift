@@ -32,7 +32,7 @@ struct EventsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "events", abstract: "Show the cluster's events.",
     discussion: example(
-      "warren events --since 12h", "warren events --service shop_db --since 12h",
+      "warren events --notable --since 12h", "warren events --service shop_db --since 12h",
       "warren events -f --kind task -o json",
       note: "Each manager records the last events. A service's include its deploys, its data and its nodes."))
 
@@ -45,6 +45,7 @@ struct EventsCommand: AsyncParsableCommand {
   var service: String?
   @Option(help: ArgumentHelp("Only what concerns this stack.", valueName: "name")) var stack: String?
   @Option(help: "Only events of this kind of object.") var kind: [Kind] = []
+  @Flag(help: "Leave out routine events, such as a task starting.") var notable = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
@@ -58,10 +59,12 @@ struct EventsCommand: AsyncParsableCommand {
     request.follow = follow
     // Managers older than 0.4.0 ignore `since`. They have no event log, and infer past events from existing objects.
     request.since = since ?? Timestamp.epoch.wire
+    request.notable = notable
     request.kinds = kind.map(\.wire)
     if follow { Terminal.endWithReader() }
     let call = follow ? options.streamOptions : options.callOptions
     try await options.withClient { client in
+      if notable { try await client.require(.independence, options.callOptions) }
       if since != nil { try await client.require(.verification, options.callOptions) }
       let subject = service ?? stack
       let timeline =

@@ -9,21 +9,12 @@ extension StackRollback {
   func rollBackWithData(_ client: WarrenClient) async throws {
     // Require a recent manager. An older one would treat a data rollback as a restore from a backup.
     try await client.require((keep + replace).isEmpty ? .operability : .independence, options.callOptions)
-    let deploys = try await client.stack(name, options.callOptions).deploys
-    let latest = deploys.filter(\.hasCheckpoint).sorted {
-      $0.checkpoint.takenAt.seconds > $1.checkpoint.takenAt.seconds
-    }
-    guard let from = deploys.first?.number, let target = to ?? latest.first?.number else {
-      throw WarrenError(
-        .failedPrecondition,
-        "stack \(name) has no copy of its data; only 'warren stack update' and --rehearse keep one, "
-          + "for up to 7 days; see: warren backup snapshots")
-    }
-    var request = RestoreRequest(.stack, name: name)
-    request.rollback = RestoreRequest.Rollback(from: from, to: target)
+    var request = try RestoreRequest(
+      rollingBack: name, to: to, among: try await client.stack(name, options.callOptions).deploys)
+    let (from, target) = (request.rollback?.from ?? 0, request.rollback?.to ?? 0)
     request.rollback?.kept = keep
     request.rollback?.replaced = replace
-    try await confirm(request, to: target, with: client)
+    try await confirm(request, with: client)
     let start = { try await client.startRestore(request, isDryRun: false, options.streamOptions).operation }
     if waiting.detach {
       let started = try await start()
@@ -45,12 +36,11 @@ extension StackRollback {
     try format.print(operation.wire, id: name, text: text)
   }
 
-  private func confirm(_ request: RestoreRequest, to deploy: UInt64, with client: WarrenClient) async throws {
+  private func confirm(_ request: RestoreRequest, with client: WarrenClient) async throws {
     let plan = try await client.startRestore(request, isDryRun: true, options.streamOptions)
     let findings = try [Finding](wire: plan.findings)
     for finding in findings where finding.isChange { Terminal.safeNote("replace \(finding.text)") }
     findings.printAboutData()
-    try confirmation.require(
-      "Stop stack \(name), return to deploy \(deploy), and give up all that it has written since that time?")
+    try confirmation.require(request.rollbackQuestion)
   }
 }

@@ -41,7 +41,6 @@ struct StackRollback: AsyncParsableCommand {
       let from = current?.number ?? 0
       let target = to ?? current?.previous ?? 0
       let before = try await client.allServices(options.callOptions)
-      let volumes = try await client.volumesIfAny(options.callOptions)
       let response = try await client.rollBackStack(name, from: from, to: to, options.callOptions)
       if to == nil, target + 1 < from {
         Terminal.note("note: the deploys between \(target) and \(from) failed, and are skipped")
@@ -49,7 +48,6 @@ struct StackRollback: AsyncParsableCommand {
       let findings = try response.findings.map(Finding.init(wire:))
       findings.printAboutData()
       Terminal.notes(findings.filter { $0.kind == .kept && $0.object.secretKind != nil }.map(\.text))
-      Terminal.notes(try Self.notes(onCopiesAmong: volumes, mountedBy: response.services.map(\.spec)))
       if format.isText { DeployReport.printChanges(findings.filter(\.isChange).map(\.text)) }
       let results = try response.services.map { new in
         try ApplyResult(old: before.first { $0.id == new.id }, new: new)
@@ -62,20 +60,5 @@ struct StackRollback: AsyncParsableCommand {
       let head = waiting.detach ? "Rollback of stack \(name) has begun" : "✓ Stack rolled back: \(name)"
       try format.print(response, id: name, text: "\(head)\n  Deploy: \(from) → \(target)\n")
     }
-  }
-
-  /// Returns a warning if the services mount local files that a deploy uploaded, because a rollback does not revert
-  /// those files. With a mount such as `.:/code`, the old image would run the new code.
-  static func notes(
-    onCopiesAmong volumes: [Warren_V1_Volume], mountedBy specs: [Warren_V1_ServiceSpec]
-  ) throws -> [String] {
-    let mounted = Set(try specs.flatMap { try ServiceSpec(wire: $0).task.namedVolumes }.map(\.source))
-    let copies = volumes.filter { !$0.origin.path.isEmpty && $0.path.isEmpty && mounted.contains($0.name) }
-    if copies.isEmpty { return [] }
-    let names = copies.map { "\($0.origin.path) (volume \($0.name))" }.joined(separator: ", ")
-    return [
-      "files that deploys sent from \(names) are not rolled back; "
-        + "to send the earlier ones, deploy from a checkout that has them"
-    ]
   }
 }

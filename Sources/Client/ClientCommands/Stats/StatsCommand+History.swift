@@ -12,6 +12,9 @@ extension StatsCommand {
     let answer = try await client.usageHistory(
       since: since, points: points, of: services.sorted(), options.streamOptions)
     let series = answer.history.filter { $0.isNode == (by == .node) }
+    if series.isEmpty, let note = answer.notes.first(where: { $0.hasSuffix("in time") }) {
+      throw WarrenError(.deadlineExceeded, "the usage could not be read; \(note); ask for a shorter time")
+    }
     for note in answer.notes { Terminal.safeNote("warning: \(note)") }
     guard format.output == .table, !format.quiet, !series.isEmpty else {
       return try format.print(series, rows: series.map(HistoryRow.init))

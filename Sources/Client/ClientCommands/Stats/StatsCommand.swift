@@ -39,7 +39,7 @@ struct StatsCommand: AsyncParsableCommand {
       [
         usage.name, usage.nodeID.orDash, "\(usage.tasks)",
         usage.hasCpuPercent ? String(format: "%.1f%%", usage.cpuPercent) : "-",
-        "\(ByteCount.text(usage.memoryBytes)) / \(usage.memoryLimitBytes > 0 ? ByteCount.text(usage.memoryLimitBytes) : "-")",
+        "\(ByteCount.text(usage.memoryWithoutCache)) / \(usage.memoryLimitBytes > 0 ? ByteCount.text(usage.memoryLimitBytes) : "-")",
         "\(ByteCount.text(usage.networkReceivedBytes)) / \(ByteCount.text(usage.networkSentBytes))",
         "\(ByteCount.text(usage.diskReadBytes)) / \(ByteCount.text(usage.diskWrittenBytes))", "\(usage.processes)",
       ]

@@ -28,7 +28,9 @@ enum StatusText {
     }
     if total > shown.count { lines.append("and \(total - shown.count) more") }
     if !isFull { lines.append("For times and details: warren status --all") }
-    let incidents = (status.incidents + status.failedWork).sorted { $0.lastAt.seconds > $1.lastAt.seconds }
+    let incidents = (status.incidents + status.failedWork + status.outages).sorted {
+      $0.lastAt.seconds > $1.lastAt.seconds
+    }
     if !incidents.isEmpty { lines.append(describe(incidents)) }
     if !status.rebootingNodes.isEmpty {
       let nodes = status.rebootingNodes.joined(separator: ", ")
@@ -45,6 +47,11 @@ enum StatusText {
 
   private static func describe(_ incidents: [Warren_V1_Incident]) -> String {
     let texts = incidents.prefix(mostIncidents).map { incident in
+      guard incident.nodeID.isEmpty else {
+        let length = DurationText.format(Duration(wire: incident.length))
+        return "node \(incident.nodeID) went down without a shutdown"
+          + (incident.count == 1 ? "" : " \(incident.count) times") + " and was away for \(length)"
+      }
       let what = incident.action == "memory-kill" ? "had a process killed for memory" : incident.action
       let subject = incident.work.isEmpty ? incident.service : "the \(incident.work)"
       return "\(subject) \(what)" + (incident.count == 1 ? "" : " \(incident.count) times")
@@ -52,7 +59,7 @@ enum StatusText {
     let more = incidents.count > texts.count ? ", and \(incidents.count - texts.count) more" : ""
     return
       "Last day: \(texts.joined(separator: ", "))\(more); "
-      + "see 'warren events --since 24h' and 'warren stats --since 24h'"
+      + "see 'warren events --notable --since 24h' and 'warren stats --since 24h'"
   }
 
   /// Formats the "Not protected" section. Unless `inFull` is set, it shows only a count, to save space on the screen.

@@ -34,6 +34,17 @@ package enum LocalProgram {
     return result.standardOutput
   }
 
+  /// Runs a filter. The text goes through a pipe, so that no other user can read it in the process list.
+  package static func filter(_ text: String, with name: String, _ arguments: [String], to what: String) async throws
+    -> String
+  {
+    let result = try await Subprocess.run(
+      try configuration(name, arguments, to: what), input: .string(text), output: .bytes(limit: 1 << 20),
+      error: .bytes(limit: 1 << 20))
+    try check(result.terminationStatus, errors: result.standardError, to: what)
+    return String(decoding: result.standardOutput, as: UTF8.self)
+  }
+
   /// Runs a program and saves its standard output in a new file. The output passes through a pipe, because a snap
   /// package may not write to files outside the home directory, even through an inherited descriptor.
   package static func writeOutput(_ name: String, _ arguments: [String], toFile path: String, to what: String)

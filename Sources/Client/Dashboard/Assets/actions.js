@@ -1,10 +1,10 @@
-// The buttons that change the cluster. Each asks first.
+// The buttons that change the cluster. Each asks first, and then shows the outcome.
 import { h } from './dom.js';
 import { readEvents, request } from './server.js';
 import { state } from './state.js';
 
 const stays = 'They stay stopped until they are started, also after a reboot.';
-// Each action has its verb, its effect, and the label of its number if the user chooses that.
+// Each action has its verb, its effect, and the label of its number if the user chooses that. One without an effect needs no question.
 const texts = {
   scale: ['Scale', 'Tasks are started or stopped to match.', 'Replicas'],
   restart: ['Restart', 'Its tasks are replaced, by its update policy.'],
@@ -18,6 +18,11 @@ const texts = {
   'restart-stack': ['Restart', 'All its containers stop and start again.'],
   'update-stack': ['Update', 'The new images of its tags are tried on a copy of its data, and then deployed. A failed deploy is rolled back.'],
   'rollback-stack': ['Roll back', 'Its services, secrets and configs return to the previous deploy. Its data stays as it is.'],
+  'rollback-data-stack': ['Roll back with data', 'Planning…'],
+  'check-stack': ['Check for updates'],
+  'check-all': ['Check for updates'],
+  'update-all': ['Update all', 'Each stack with a new image is updated in turn: tried on a copy of its data, deployed, and rolled back if that fails. This goes on if you close this page.'],
+  'backup-all': ['Back up all', 'All data that a backup covers is saved now. The backup goes on if you close this page.'],
   'backup-stack': ['Back up', 'Its data that a backup covers is saved now. The backup goes on if you close this page.'],
   silence: ['Silence', 'No new alert about it is sent in this time. 0 ends the silence.', 'Hours'],
   drain: ['Drain', 'Its tasks move to other nodes. Tasks whose data is on this node stay.'],
@@ -34,47 +39,59 @@ export function toast(text) {
 
 /** @returns {Promise<{ succeeded: boolean, text: string }>} */
 async function perform(action, query, showProgress) {
-  const response = await request(`actions/${action}?${query}`, { method: 'POST' });
-  if (response.headers.get('Content-Type') !== 'text/event-stream') return { succeeded: response.ok, text: await response.text() };
-  let last = {};
+  const response = await request(`actions/${action}?${query}`, { method: 'POST', headers: { Accept: 'text/event-stream' } });
+  if (response.headers.get('Content-Type') !== 'text/event-stream') return { succeeded: response.ok, text: (await response.text()).trim() };
+  let [notes, last] = [[], {}];
   await readEvents(response, (name, event) => {
-    last = event;
-    showProgress(event.text);
+    if (name === 'notes') notes = event;
+    else last = event;
+    showProgress([...notes, last.text ?? 'Waiting for the result…'].join('\n'));
   });
   if (!('succeeded' in last)) throw new Error('the stream ended early');
-  return last;
+  return { succeeded: last.succeeded, text: [last.text, ...notes].filter(Boolean).join('\n') };
 }
+
+const title = (action, name) => (action.endsWith('-all') ? texts[action][0] : `${texts[action][0]}${texts[action][1] && action !== 'rollback-data-stack' ? '' : ':'} ${name}`);
 
 function confirm(action, name, value, detail) {
   const [verb, effect, numberLabel] = texts[action];
   const dialog = document.querySelector('dialog');
   const number = numberLabel && h('input', { type: 'number', min: 0, step: 1, required: true, autofocus: true, value });
+  const question = h('p.question', null, effect);
   const message = h('p.notice', { role: 'alert' });
-  const submit = h('button.primary', { type: 'submit' }, verb);
+  const submit = h('button.primary', { type: 'submit', hidden: !effect }, verb);
   const close = h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel');
   const show = (tone, text) => Object.assign(message, { className: `notice ${tone}`, textContent: text });
-  async function onsubmit(event) {
-    event.preventDefault();
+  const query = () => `name=${encodeURIComponent(name)}&value=${number ? number.valueAsNumber : value}`;
+  const lost = () => show('bad', 'The connection was lost, so the result is unknown. Look at the page before you try again.');
+  async function act() {
     submit.disabled = true;
     close.textContent = 'Close';
-    try {
-      const query = `name=${encodeURIComponent(name)}&value=${number ? number.valueAsNumber : value}`;
-      const { succeeded, text } = await perform(action, query, (progress) => show('busy', progress));
-      show(succeeded ? 'good' : 'bad', text);
-      submit.hidden = succeeded;
-      const isShown = dialog.open && dialog.contains(message);
-      if (succeeded && !text && isShown) dialog.close();
-      if (!text || !isShown) toast(`${verb} ${name}: ${text || (succeeded ? 'accepted' : 'failed')}`);
-    } catch {
-      show('bad', 'The connection was lost, so the result is unknown. Look at the page before you try again.');
-    } finally {
-      submit.disabled = false;
-    }
+    show('busy', 'Waiting for the result…');
+    const { succeeded, text } = await perform(action, query(), (progress) => show('busy', progress));
+    show(succeeded ? 'good' : 'bad', `${succeeded ? 'Done' : 'Failed'}. ${text}`);
+    submit.hidden = true;
+    const isShown = dialog.open && dialog.contains(message);
+    if (succeeded && !text && isShown) dialog.close();
+    if (!text || !isShown) toast(`${title(action, name)}: ${succeeded ? 'done' : 'failed'}${text && `. ${text}`}`);
+  }
+  async function plan() {
+    submit.disabled = true;
+    const { succeeded, text } = await perform('plan-data-stack', query());
+    question.textContent = succeeded ? text : '';
+    if (!succeeded) show('bad', text);
+    submit.disabled = !succeeded;
+  }
+  function onsubmit(event) {
+    event.preventDefault();
+    act().catch(lost);
   }
   dialog.replaceChildren(h('form', { onsubmit },
-    h('h2', { id: 'dialog-title' }, `${verb} ${name}${detail ? ` ${detail}` : ''}?`),
-    h('p', null, effect), number && h('label', null, numberLabel, number), message, h('div.buttons', null, close, submit)));
+    h('h2', { id: 'dialog-title' }, `${title(action, name)}${detail ? ` ${detail}` : ''}${effect ? '?' : ''}`),
+    question, number && h('label', null, numberLabel, number), message, h('div.buttons', null, close, submit)));
   dialog.showModal();
+  if (!effect) act().catch(lost);
+  if (action === 'rollback-data-stack') plan().catch(() => show('bad', 'The plan could not be read. Nothing was changed.'));
 }
 
 /**
@@ -85,5 +102,5 @@ function confirm(action, name, value, detail) {
 export function button(action, name, value = 0, detail = '') {
   const [verb] = texts[action];
   return state.caller.actions.includes(action)
-    && h('button', { type: 'button', 'aria-label': `${verb} ${name}`, onclick: () => confirm(action, name, value, detail) }, verb);
+    && h('button', { type: 'button', 'aria-label': title(action, name), onclick: () => confirm(action, name, value, detail) }, verb);
 }

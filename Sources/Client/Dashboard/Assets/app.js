@@ -1,38 +1,47 @@
 // Chooses the view by the URL's fragment, and draws it whenever the state changes.
 import { toast } from './actions.js';
+import { chosenDays } from './charts.js';
 import { h, patch } from './dom.js';
 import { events, secrets, volumes } from './lists.js';
 import { invitation, loggedOut, logOut } from './login.js';
-import { logs } from './logs.js';
+import { logs, momentFeed, mountLog } from './logs.js';
 import { network } from './network.js';
+import { node } from './nodes.js';
 import { overview } from './overview.js';
 import { service, serviceList } from './services.js';
 import { stack } from './stacks.js';
-import { clusterFailure, follow, may, onChange, state, unfollow } from './state.js';
-import { badge, empty, path } from './widgets.js';
+import { clusterFailure, follow, leaveView, may, onChange, state, unfollow } from './state.js';
+import { badge, moment, path, pending } from './widgets.js';
 
-// A feed with isNamed is about the object that the fragment names.
+const days = () => `days=${Math.max(1, chosenDays())}`;
+const withCharts = ({ key, name }) =>
+  [`${key}?name=${encodeURIComponent(name)}&${days()}`, chosenDays() > 0 && `${key}-history-${chosenDays()}?name=${encodeURIComponent(name)}`];
+const logView = { tab: 'Logs', draw: logs, feeds: (route) => [momentFeed(route)] };
+// A view's feeds are a function of the route.
 const views = {
-  '': { tab: 'Overview', draw: overview, feed: 'overview' },
+  '': { tab: 'Overview', draw: overview, feeds: () => [`overview?${days()}`] },
   login: { tab: 'Log in' },
   services: { tab: 'Services', draw: serviceList },
-  service: { tab: 'Services', draw: service, feed: 'service', isNamed: true },
-  stack: { tab: 'Overview', draw: stack, feed: 'stack', isNamed: true },
-  logs: { tab: 'Logs', draw: logs, feed: 'logs', isNamed: true },
-  'stack-logs': { tab: 'Logs', draw: logs, feed: 'stack-logs', isNamed: true },
-  network: { tab: 'Network', draw: network, feed: 'peers', method: 'ListPeers' },
-  volumes: { tab: 'Volumes', draw: volumes, feed: 'volumes' },
+  service: { tab: 'Services', draw: service, feeds: withCharts },
+  stack: { tab: 'Overview', draw: stack, feeds: withCharts },
+  node: { tab: 'Overview', draw: node, feeds: withCharts },
+  logs: logView,
+  'stack-logs': logView,
+  'node-logs': logView,
+  network: { tab: 'Network', draw: network, feeds: () => ['peers'], method: 'ListPeers' },
+  volumes: { tab: 'Volumes', draw: volumes, feeds: () => ['volumes'] },
   secrets: { tab: 'Secrets', draw: secrets },
-  events: { tab: 'Events', draw: events, feed: 'events' },
+  events: { tab: 'Events', draw: events, feeds: () => [`events?${days()}${state.view.showsRoutine ? '' : '&notable=1'}`] },
 };
 const tabs = ['', 'services', 'logs', 'network', 'volumes', 'secrets', 'events'];
 const main = document.querySelector('main');
 
-/** The fragment is #/VIEW/NAME, and for logs also #/VIEW/NAME/SEARCH. */
+/** The fragment is #/VIEW/NAME, and for logs also #/VIEW/NAME/SEARCH/FROM/TO. */
 function route() {
   try {
-    const [key = '', name = '', search = ''] = location.hash.slice(2).split('/').map(decodeURIComponent);
-    return { view: Object.hasOwn(views, key) ? views[key] : views[''], key, name, search };
+    const [key = '', name = '', search = '', ...times] = location.hash.slice(2).split('/').map(decodeURIComponent);
+    const [from = '', to = ''] = times.map((time) => (/^[\d:.T-]+Z$/.test(time) && Date.parse(time) ? time : ''));
+    return { view: Object.hasOwn(views, key) ? views[key] : views[''], key, name, search, from, to: from && to };
   } catch {
     return { view: views[''], name: '' };
   }
@@ -62,46 +71,42 @@ function drawLogin(page) {
 }
 
 function draw() {
-  const { view, key, name, search } = route();
+  const place = route();
+  const { view, name } = place;
+  if (view === views.login) unfollow();
+  else follow((view.feeds?.(place) ?? []).filter(Boolean));
   if (view === views.login || state.logout) {
     drawLogin(view === views.login ? invitation(name) : loggedOut());
+    mountLog(place);
     return;
   }
   const problem = outage();
+  const { expiresAt } = state.caller;
   document.title = `${name || view.tab} · Warren`;
   patch(document.querySelector('nav'), tabs.filter((tab) => !views[tab].method || may(views[tab].method)).map((tab) =>
     h('a', { href: path(tab), 'aria-current': views[tab].tab === view.tab && 'page' }, views[tab].tab)));
   patch(document.querySelector('#connection'),
     badge(problem ? ['bad', 'out of date'] : state.nodes ? ['good', 'live'] : ['busy', 'connecting']), user());
-  patch(document.querySelector('#banner'), problem && [state.nodes && h('strong', null, 'Showing the last known state. '), problem]);
-  const log = main.querySelector('.log');
-  const isAtEnd = !log || log.scrollHeight - log.scrollTop - log.clientHeight < 40;
-  patch(main, state.nodes ? view.draw(name, { key, search }) : empty('Loading…'));
-  if (isAtEnd) for (const pane of main.querySelectorAll('.log')) pane.scrollTop = pane.scrollHeight;
+  patch(document.querySelector('#banner'), problem ? [state.nodes && h('strong', null, 'Showing the last known state. '), problem]
+    : expiresAt && `This login ends on ${moment(expiresAt)}. Ask an administrator for a new link, from 'warren access invite'.`);
+  patch(main, state.nodes ? view.draw(name, place) : pending('objects'));
+  mountLog(place);
 }
 
-function subscribe() {
-  const { view, name, search } = route();
-  if (view === views.login) unfollow();
-  else follow(view.isNamed ? name && `${view.feed}?name=${encodeURIComponent(name)}&search=${encodeURIComponent(search)}` : view.feed);
-}
-
-let pending = null;
+let drawTimer = null;
 onChange(() => {
-  pending ??= setTimeout(() => {
-    pending = null;
+  drawTimer ??= setTimeout(() => {
+    drawTimer = null;
     draw();
   }, 50);
 });
 
 addEventListener('hashchange', () => {
-  state.view = {};
+  leaveView();
   main.replaceChildren();
-  subscribe();
   draw();
   main.focus();
   scrollTo(0, 0);
 });
-document.addEventListener('visibilitychange', subscribe);
-subscribe();
+document.addEventListener('visibilitychange', draw);
 draw();

@@ -1,72 +1,129 @@
-// CPU and memory: live since the page was opened, or as the nodes have recorded them.
+// The charts of a service, a stack or a node: live since the page was opened, or as the nodes have recorded them.
+import { chart } from './chart.js';
 import { h } from './dom.js';
-import { followHistory, state } from './state.js';
-import { bytes, clock, moment, notice, percent } from './widgets.js';
+import { memoryOf, setView, state, usageOf } from './state.js';
+import { bytes, empty, momentPath, notice, pending } from './widgets.js';
 
-const [width, height] = [600, 120];
-const ranges = [['Live', 0], ['Day', 1], ['Week', 7], ['Month', 30]];
-const isCrash = ({ action }) => ['crashed', 'memory-kill'].includes(action);
+const percent = (value) => `${parseFloat(value.toFixed(1))}%`;
+const rate = (value) => `${bytes(value)}/s`;
+const cpu = { title: 'CPU', format: percent, least: 4 };
+const memory = { title: 'Memory', format: bytes, base: 1024, least: 1 << 20 };
+const network = { title: 'Network', format: rate, base: 1024, least: 1 << 10 };
+const diskTraffic = { title: 'Disk reads and writes', format: rate, base: 1024, least: 1 << 10 };
+const diskSpace = { title: 'Free disk space', format: bytes, base: 1024, least: 1 << 20, hasPeak: false };
 
-/** @param runs lists of points { at, value, peak }; the line is broken between them */
-function chart(title, runs, format, { least, limit, start, end, marks = [], label = clock }) {
-  const points = runs.flat();
-  const peak = Math.max(0, ...points.map((point) => point.peak ?? point.value));
-  const top = Math.max(least, limit ?? 0, peak * 1.15);
-  const x = (at) => (width * Math.max(0, at - start) / (end - start)).toFixed(1);
-  const path = (run, field) => run.map((point, index) =>
-    `${index ? 'L' : 'M'}${x(point.at)} ${(height * (1 - (point[field] ?? point.value) / top)).toFixed(1)}`).join('');
-  const area = runs.map((run) => `${path(run, 'peak')}V${height}H${x(run[0].at)}Z`).join('');
-  const now = points.length ? format(points.at(-1).value) : '–';
-  const mark = (event) => h(`line.mark.${isCrash(event) ? 'crash' : 'deploy'}`,
-    { x1: x(Date.parse(event.at)), x2: x(Date.parse(event.at)), y1: 0, y2: height },
-    h('title', null, `${moment(event.at)}: ${event.name ?? event.id} ${event.action}${event.message ? `: ${event.message}` : ''}`));
-  return h('figure.card.chart', null,
-    h('figcaption', null, h('span', null, title), h('strong', null, now), h('small', null, limit ? `of ${format(limit)}` : `peak ${format(peak)}`)),
-    h('svg', { viewBox: `0 -2 ${width} ${height + 4}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': `${title} over time, now ${now}` },
-      [0, height / 2, height].map((y) => h('line', { x1: 0, x2: width, y1: y, y2: y })),
-      area && [h('path.area', { d: area }), h('path.line', { d: runs.map((run) => path(run, 'value')).join('') })], marks.map(mark)),
-    h('div.axis', null, h('small', null, label(start)), h('small', null, label(end))));
+/** The number of days that the view's charts and events cover; 0 for live charts. */
+export const chosenDays = () => state.view.days ?? 1;
+
+/** @param {[string, number][]} choices */
+export function rangeButtons(
+  choices = [
+    ['Day', 1],
+    ['Week', 7],
+    ['Month', 30],
+  ],
+) {
+  return choices.map(([text, days]) => {
+    const isChosen = days === chosenDays();
+    const onclick = () => {
+      const keepsEvents = Math.max(days, 1) === Math.max(chosenDays(), 1);
+      if (!isChosen) setView({ days, history: null, pointer: null, ...(keepsEvents ? {} : { events: null }) });
+    };
+    return h('button', { type: 'button', 'aria-pressed': `${isChosen}`, onclick }, text);
+  });
 }
 
-function live(services) {
-  const rows = (sample) => services.map((service) => sample.services.get(service.spec.name)).filter(Boolean);
-  const sum = (sample, field) => rows(sample).reduce((total, row) => total + Number(row[field] ?? 0), 0);
-  const series = (field) => [state.history.filter((sample) => !rows(sample).length || rows(sample).some((row) => field in row))
-    .map((sample) => ({ at: sample.at, value: sum(sample, field) }))].filter((run) => run.length);
-  const latest = state.history.at(-1);
-  const limit = latest && rows(latest).every((row) => row.memoryLimitBytes) ? sum(latest, 'memoryLimitBytes') : 0;
-  const end = latest?.at ?? Date.now();
-  const span = { end, start: Math.min(end - 60000, state.history[0]?.at ?? end) };
+function live(services, limit) {
+  const series = (read) =>
+    state.history.flatMap(({ at, services: rows }, index) => {
+      const values = services.map(({ spec }) => (rows.has(spec.name) ? read(rows.get(spec.name)) : 0));
+      const value = values.reduce((sum, part) => sum + part, 0);
+      const from = state.history[index - 1]?.at ?? at;
+      return Number.isNaN(value) ? [] : [{ from, to: at, value, peak: value, peakAt: at }];
+    });
+  const end = state.history.at(-1)?.at ?? Date.now();
+  const span = { end, start: Math.min(end - 60_000, state.history[0]?.at ?? end), marks: [] };
   return [
-    chart('CPU', series('cpuPercent'), percent, { least: 5, ...span }),
-    chart('Memory', series('memoryBytes'), bytes, { least: 1 << 20, limit, ...span }),
+    chart(
+      series((row) => row.cpuPercent),
+      cpu,
+      span,
+    ),
+    chart(series(memoryOf), { ...memory, limit }, span),
   ];
 }
 
-/** The line is the mean, and the area the peak. */
-function recorded({ since, periods, marks }) {
-  const series = (mean, peak) => periods.reduce((runs, period) => {
-    const values = { value: Number(period[mean] ?? 0), peak: Number(period[peak] ?? 0) };
-    const [from, to] = [Date.parse(period.from), Date.parse(period.to)];
-    if (!runs.length || from - runs.at(-1).at(-1).at > 60000) runs.push([]);
-    runs.at(-1).push({ at: from, ...values }, { at: to, ...values });
-    return runs;
-  }, []);
-  const span = { start: Date.parse(since), end: Date.now(), marks, label: moment };
+function recorded({ since, periods, marks }, kind, name, limits) {
+  const series = (read) =>
+    periods.map((period) => {
+      const [from, to] = [Date.parse(period.from), Date.parse(period.to)];
+      const [value = 0, peak = value, at] = read(period);
+      return { from, to, value: Number(value), peak: Number(peak), peakAt: at ? Date.parse(at) : (from + to) / 2 };
+    });
+  const perSecond = (one, other) =>
+    series((period) => [(Number(period[one] ?? 0) + Number(period[other] ?? 0)) / (period.seconds || 1)]);
+  const span = { start: Date.parse(since), end: Date.now(), marks, pathOf: (time) => momentPath(kind, name, time) };
+  const cores = limits.cores ?? 1;
+  const used = ({ cpuPercent = 0, cpuPeakPercent = 0, cpuPeakAt }) => [
+    cpuPercent / cores,
+    cpuPeakPercent / cores,
+    cpuPeakAt,
+  ];
+  const held = (period) => [period.memoryBytes, period.memoryPeakBytes, period.memoryPeakAt];
   return [
-    chart('CPU', series('cpuPercent', 'cpuPeakPercent'), percent, { least: 5, ...span }),
-    chart('Memory without cache', series('memoryBytes', 'memoryPeakBytes'), bytes, { least: 1 << 20, ...span }),
+    chart(series(used), cpu, span),
+    chart(series(held), { ...memory, limit: limits.memory }, span),
+    chart(perSecond('networkReceivedBytes', 'networkSentBytes'), network, span),
+    chart(perSecond('diskReadBytes', 'diskWrittenBytes'), diskTraffic, span),
+    kind === 'node' &&
+      chart(
+        series((period) => [period.diskFreeBytes]),
+        diskSpace,
+        span,
+      ),
   ];
 }
 
-/** Of these services together. @param kind 'service' or 'stack' */
+function legend() {
+  const sample = (kind) => h('svg', { width: 6, height: 12 }, h(`line.mark.${kind}`, { x1: 3, x2: 3, y1: 0, y2: 12 }));
+  return h(
+    'small.legend',
+    null,
+    ['deploy', 'crash', 'boot'].map((kind) => h('span', null, sample(kind), kind)),
+  );
+}
+
+function history(kind, name, limits) {
+  const { history: found } = state.view;
+  if (!found) return pending('history');
+  const whenEmpty = found.notes.length ? null : empty('Nothing was recorded in this time. A sample takes 30 seconds.');
+  return [
+    [state.failures.history, ...found.notes].map(notice),
+    found.periods.length ? h('div.charts', null, recorded(found, kind, name, limits)) : whenEmpty,
+  ];
+}
+
+/**
+ * Of these services together.
+ * @param {object[]} services
+ * @param {'service' | 'stack'} kind
+ * @param {string} name
+ */
 export function charts(services, kind, name) {
-  const { days = 0, history } = state.view;
-  const choose = (chosen) => followHistory(chosen, `${kind}-history-${chosen}?name=${encodeURIComponent(name)}`);
-  return h('div', null,
-    h('div.buttons.ranges', null,
-      ranges.map(([text, value]) => h('button', { type: 'button', 'aria-pressed': `${value === days}`, onclick: () => choose(value) }, text)),
-      days > 0 && h('small', null, 'Dashed lines are deploys, solid ones crashes.')),
-    days > 0 && [notice(state.failures.history), history?.notes.map(notice)],
-    h('div.columns', null, days > 0 ? history && recorded(history) : live(services)));
+  const limits = services.filter(usageOf).map((service) => Number(usageOf(service).memoryLimitBytes ?? 0));
+  const limit = limits.includes(0) ? 0 : limits.reduce((sum, part) => sum + part, 0);
+  const isLive = chosenDays() === 0;
+  return h(
+    'div',
+    null,
+    h('div.buttons.ranges', null, rangeButtons([['Live', 0]]), rangeButtons(), !isLive && legend()),
+    isLive ? h('div.charts', null, live(services, limit)) : history(kind, name, { memory: limit }),
+  );
+}
+
+/** Here 100% of CPU is the whole machine. */
+export function nodeCharts({ id, description }) {
+  const { nanoCpus = 1e9, memoryBytes = 0 } = description?.resources ?? {};
+  const limits = { cores: Number(nanoCpus) / 1e9, memory: Number(memoryBytes) };
+  return h('div', null, h('div.buttons.ranges', null, rangeButtons(), legend()), history('node', id, limits));
 }

@@ -1,6 +1,7 @@
 // Builds and updates elements. Strings only ever become text nodes, so nothing from the cluster is parsed as HTML.
 
 const svgTags = new Set(['svg', 'g', 'line', 'path', 'circle', 'rect', 'text', 'title']);
+const handlers = ['onclick', 'oninput', 'onchange', 'onsubmit', 'onpointerdown', 'onpointermove', 'onpointerup', 'onpointerleave'];
 const isShown = (value) => value !== null && value !== undefined && value !== false;
 
 /** h('a.link', { href }, 'text', children...). Functions among the attributes are event handlers. */
@@ -16,7 +17,10 @@ export function h(selector, attributes, ...children) {
   return element;
 }
 
-/** Gives parent these children. Elements that stay are changed in place, which keeps focus, selection and scroll positions. */
+/**
+ * Gives parent these children. Elements that stay are changed in place, which keeps focus, selection and scroll positions.
+ * One with the attribute data-own is left alone.
+ */
 export function patch(parent, ...children) {
   morph(parent, h('div', null, children));
 }
@@ -29,10 +33,10 @@ function morph(parent, wanted) {
     else if (node.nodeName !== next.nodeName) node.replaceWith(next);
     else if (node.nodeType === Node.TEXT_NODE) {
       if (node.data !== next.data) node.data = next.data;
-    } else {
+    } else if (!(node.hasAttribute('data-own') && next.hasAttribute('data-own'))) {
       for (const name of node.getAttributeNames()) if (!next.hasAttribute(name)) node.removeAttribute(name);
       for (const { name, value } of next.attributes) if (node.getAttribute(name) !== value) node.setAttribute(name, value);
-      for (const handler of ['onclick', 'oninput', 'onchange', 'onsubmit']) node[handler] = next[handler];
+      for (const handler of handlers) node[handler] = next[handler];
       morph(node, next);
     }
   });

@@ -1,15 +1,16 @@
 // Volumes, secrets, events and timelines.
+import { chosenDays, rangeButtons } from './charts.js';
 import { h } from './dom.js';
-import { state, word } from './state.js';
+import { setView, state, word } from './state.js';
 import {
-  age, badge, bytes, clock, empty, filter, heading, link, matches, moment, notice, serviceLinks, span, table,
+  age, badge, bytes, clock, empty, filter, heading, link, matches, momentPath, notice, pending, serviceLinks, shortMoment, span, table,
 } from './widgets.js';
 
 const mostRows = 300;
 
-function list(title, notes, columns, rows, whenEmpty) {
+function list(title, notes, columns, rows, whenEmpty, controls) {
   return [
-    heading(title, h('div.buttons', null, filter('Filter'))), h('div', null, notes.map(notice)),
+    heading(title, h('div.buttons', null, controls, filter('Filter'))), h('div', null, notes.map(notice)),
     rows.length ? table(columns, rows.slice(0, mostRows)) : state.view.filter ? empty('Nothing matches.') : whenEmpty,
     rows.length > mostRows && h('small', null, `The first ${mostRows} of ${rows.length}. Filter to see others.`),
   ];
@@ -45,7 +46,7 @@ export function volumes() {
   ]);
   const columns = ['Name', 'State', 'Node', 'Services', 'Size', 'Last backup', 'Standby', 'Created'];
   return list('Volumes', [state.failures.volumes ?? state.failures.standbys, ...answer?.notes ?? []], columns, rows,
-    answer ? empty('No volumes yet. One is made when a service first mounts it:', 'warren service create db --image IMAGE --mount data:/data') : empty('Loading…'));
+    answer ? empty('No volumes yet. One is made when a service first mounts it:', 'warren service create db --image IMAGE --mount data:/data') : pending('volumes'));
 }
 
 export function secrets() {
@@ -57,33 +58,42 @@ export function secrets() {
     empty('No secrets or configs yet. Their values are never shown here.', 'warren secret create NAME FILE'));
 }
 
-export function events() {
-  const rows = (state.view.events ?? []).toReversed().map((event) => [
-    `${new Date(event.at).toLocaleDateString()} ${clock(event.at)}`, word(event.kind), event.name ?? event.id, event.action, event.nodeId ?? '–',
-    event.message ?? '–',
-  ]);
-  return list('Events', [state.failures.events], ['Time', 'Kind', 'Object', 'Event', 'Node', 'Message'], rows.filter((cells) => matches(...cells)),
-    empty('No events yet. New ones appear here.'));
+/** An event's object by its name. One that has only an id is named by its kind. */
+function subjectText({ kind, id, name }) {
+  return { cluster: 'the cluster', node: `node ${name ?? id}`, stack: id }[word(kind)] ?? name ?? (word(kind) === 'image' ? id : `a ${word(kind)}`);
 }
 
-const alarming = new Set(['crashed', 'memory-kill', 'unhealthy', 'failed', 'rejected', 'down', 'degraded', 'disk-low']);
+const rangeText = () => `in the last ${{ 7: 'week', 30: 'month' }[chosenDays()] ?? 'day'}`;
+
+export function events() {
+  const { events: all, showsRoutine = false } = state.view;
+  const rows = (all ?? []).toReversed().map((event) => [
+    `${new Date(event.at).toLocaleDateString()} ${clock(event.at)}`, word(event.kind), subjectText(event), event.action, event.nodeId ?? '–',
+    event.message ?? '–',
+  ]);
+  const routine = h('button', { type: 'button', 'aria-pressed': `${showsRoutine}`, onclick: () => setView({ showsRoutine: !showsRoutine, events: null }) }, 'Routine events');
+  return list('Events', [all && state.failures.events], ['Time', 'Kind', 'Object', 'Event', 'Node', 'Message'], rows.filter((cells) => matches(...cells)),
+    all ? empty(`No events ${rangeText()}. New ones appear here.`) : pending('events'), [rangeButtons(), routine]);
+}
+
+const alarming = new Set(['crashed', 'memory-kill', 'unhealthy', 'failed', 'rejected', 'down', 'degraded', 'disk-low', 'outage']);
 
 /** The last events of the view's feed, newest first. A crash loop is one entry, so that it hides nothing else. */
-export function timeline(count) {
+export function timeline(count, when = rangeText()) {
+  if (!state.view.events) return pending('events');
   const entries = [];
-  for (const event of (state.view.events ?? []).toReversed()) {
+  for (const event of state.view.events.toReversed()) {
     const same = alarming.has(event.action) && entries.slice(-3).find((other) => ['name', 'action', 'message'].every((key) => other[key] === event[key]));
     if (same) Object.assign(same, { times: same.times + 1, since: event.at });
     else if (entries.push({ ...event, times: 1 }) > count) break;
   }
-  if (!entries.length) return empty(state.failures.events ?? 'Nothing has happened in the last week.');
-  function subject({ kind, id, name = id, stack }) {
-    if (word(kind) === 'stack' || stack) return link('stack', stack ?? id, name);
-    return { cluster: 'the cluster', node: `node ${name}` }[word(kind)] ?? name;
-  }
+  if (!entries.length) return empty(`Nothing has happened ${when}.`);
+  const pageOf = ({ kind, id, stack }) => (['stack', 'node'].includes(word(kind)) ? [word(kind), id] : stack && ['stack', stack]);
+  const subject = (event) => (pageOf(event) ? link(...pageOf(event), subjectText(event)) : subjectText(event));
+  const time = (event) => (pageOf(event) ? h('a', { href: momentPath(...pageOf(event), event.at), title: 'The log of this moment' }, shortMoment(event.at)) : shortMoment(event.at));
   const verb = ({ kind, action }) => (word(kind) === 'operation' && action === 'running' ? 'started' : action);
-  return h('ol.card.timeline', null, entries.slice(0, count).map((entry) => h('li', null, h('time', null, moment(entry.at)),
+  return h('ol.card.timeline', null, entries.slice(0, count).map((entry) => h('li', null, h('time', null, time(entry)),
     h('div', null, subject(entry), ' ', alarming.has(entry.action) ? badge(['bad', entry.action]) : verb(entry),
-      entry.caller && ` by ${entry.caller}`, entry.times > 1 && ` ${entry.times} times since ${moment(entry.since)}`,
+      entry.caller && ` by ${entry.caller}`, entry.times > 1 && ` ${entry.times} times since ${shortMoment(entry.since)}`,
       entry.message && h('small', null, ` · ${entry.message}`)))));
 }

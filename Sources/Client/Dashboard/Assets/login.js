@@ -19,6 +19,7 @@ async function logIn(code) {
     const text = (await response.text()).trim();
     if (!response.ok) return setView({ isBusy: false, refusal: sentence(text || `error ${response.status}`) });
     keepToken(text);
+    navigator.storage?.persist?.();
     return start();
   } catch {
     return setView({ isBusy: false, refusal: 'The request failed. Try again.' });
@@ -35,11 +36,22 @@ export async function logOut() {
 
 /** Only the button spends the code, so a chat's preview of the link does not. */
 export const invitation = (code) => h('div.card.login', null,
-  h('h1', null, 'Log in to Warren'), h('p', null, 'This link logs this browser in for 30 days. It works once.'),
+  h('h1', null, 'Log in to Warren'), h('p', null, 'This link logs this browser in. It works once.'),
   notice(state.view.refusal),
-  h('button.primary', { type: 'button', disabled: state.view.isBusy, onclick: () => logIn(code) }, 'Log in'));
+  h('button.primary', { type: 'button', disabled: state.view.isBusy, onclick: () => logIn(code) }, 'Log in'),
+  h('small', null, 'On a phone, you can first add this page to the home screen, and paste the link there. Safari forgets other logins after a week without a visit.'));
+
+// An app on a home screen has no address bar, and its own storage.
+function paste(event) {
+  event.preventDefault();
+  logIn(event.target.querySelector('input').value.trim().split('/').at(-1).replace(/[^0-9a-f]/g, ''));
+}
 
 export const loggedOut = () => h('div.card.login', null,
   h('h1', null, 'Not logged in'), notice(sentence(state.logout)),
   h('p', null, 'Ask an administrator for a link. On a manager, this command prints one:'),
-  h('code', null, 'warren access invite NAME --role ROLE'));
+  h('code', null, 'warren access invite NAME --role ROLE'),
+  h('form.buttons', { onsubmit: paste },
+    h('input', { required: true, autocomplete: 'off', placeholder: 'Paste the link', 'aria-label': 'Link' }),
+    h('button', { type: 'submit', disabled: state.view.isBusy }, 'Use it')),
+  notice(state.view.refusal));

@@ -1,41 +1,132 @@
-// The logs of a service or stack, merged over its tasks.
+// The log of a service, a stack or a node, merged over its tasks.
+import { toast } from './actions.js';
 import { h } from './dom.js';
-import { stackOf, state, taskName, word } from './state.js';
-import { clock, empty, filter, heading, link, matches, moment, notice, path } from './widgets.js';
+import { timeline } from './lists.js';
+import { exactTime } from './logbuffer.js';
+import { LogPane } from './logpane.js';
+import { stackOf, state } from './state.js';
+import { empty, filter, heading, link, moment, notice, path } from './widgets.js';
 
-function chooser() {
-  const option = (view, name) => h('option', { value: path(view, name), selected: `${location.hash}/`.startsWith(`${path(view, name)}/`) }, name);
+/** @type {{ pane: LogPane, hash: string } | null} */
+let current = null;
+
+function chooser(key, name) {
+  const option = (view, text) =>
+    h('option', { value: path(view, text), selected: view === key && text === name }, text);
   const stacks = [...new Set(state.services.map(stackOf).filter(Boolean))];
-  return h('select', { 'aria-label': 'Service or stack', onchange: (event) => { location.hash = event.target.value; } },
-    h('option', { value: path('logs') }, 'Choose…'),
-    h('optgroup', { label: 'Stacks' }, stacks.map((name) => option('stack-logs', name))),
-    h('optgroup', { label: 'Services' }, state.services.map(({ spec }) => option('logs', spec.name))));
+  function onchange(event) {
+    location.hash = event.target.value;
+  }
+  return h(
+    'select',
+    { 'aria-label': 'Service or stack', onchange },
+    h('option', { value: path('logs') }, key === 'node-logs' ? `Node ${name}` : 'Choose…'),
+    h(
+      'optgroup',
+      { label: 'Stacks' },
+      stacks.map((stack) => option('stack-logs', stack)),
+    ),
+    h(
+      'optgroup',
+      { label: 'Services' },
+      state.services.map(({ spec }) => option('logs', spec.name)),
+    ),
+  );
 }
-
-const line = (entry, time) => h('div', null,
-  h('time', null, time(entry.at)), h('span.source', null, taskName(entry), word(entry.stream) === 'stderr' && ' (err)'), h('span', null, entry.line));
 
 /** Typing filters the lines that the page has. Submitting searches all that the nodes have kept. */
 function searchForm(key, name) {
   function onsubmit(event) {
     event.preventDefault();
-    const text = event.target.querySelector('input').value;
-    location.hash = text ? path(key, name, text) : path(key, name);
+    location.hash = path(key, name, event.target.querySelector('input').value);
   }
   return h('form.buttons', { onsubmit }, filter('Filter lines'), h('button', { type: 'submit' }, 'Search all'));
 }
 
-export function logs(name, { key, search }) {
-  const all = state.view.logs ?? [];
-  const shown = all.filter((entry) => matches(taskName(entry), entry.line));
-  const progress = state.view.hasSearched ? `The last lines with "${search}". ` : `Searching for "${search}"… `;
-  const whenEmpty = all.length || state.view.hasSearched ? 'No line matches.'
-    : search ? 'Searching…' : `${name} has written nothing yet. New lines appear here.`;
-  return [
-    heading('Logs', h('div.buttons', null, chooser(), name && searchForm(key, name))),
-    h('div', null, name && notice(state.failures.logs), search && h('p.search', null, progress, link(key, name, 'Follow the log'))),
-    !name ? empty('Choose a stack or a service to follow its logs.')
-      : shown.length ? h('div.card.log', { tabindex: 0, role: 'region', 'aria-label': `Logs of ${name}` }, shown.map((entry) => line(entry, search ? moment : clock)))
-        : empty(whenEmpty),
+function localText(time) {
+  const date = new Date(time);
+  return time ? new Date(date - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16) : '';
+}
+
+async function download(name) {
+  toast('Preparing the download…');
+  try {
+    const { text, isWhole } = await current.pane.text();
+    const href = URL.createObjectURL(new Blob([text], { type: 'text/plain' }));
+    h('a', { href, download: `${name}.log` }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60_000);
+    toast(isWhole ? '' : 'The file has only the last 200,000 lines. Choose a range for earlier ones.');
+  } catch (error) {
+    toast(`The download failed: ${error.message}`);
+  }
+}
+
+function rangeForm(key, name, from, to) {
+  function onsubmit(event) {
+    event.preventDefault();
+    const times = [...event.target.querySelectorAll('input')].map(
+      ({ value }) => value && new Date(value).toISOString(),
+    );
+    location.hash = path(key, name, '', ...times);
+  }
+  const field = (label, time, required) =>
+    h('label', null, label, h('input', { type: 'datetime-local', value: localText(time), required }));
+  return h(
+    'form.buttons.range',
+    { onsubmit },
+    field('From', from, true),
+    field('To', to, false),
+    h('button', { type: 'submit' }, 'Show'),
+    h('button', { type: 'button', onclick: () => download(name) }, 'Download'),
+  );
+}
+
+/** The feed of the events around the moment that a route names, if it names one. */
+export function momentFeed({ key, name, from, to }) {
+  return name && from && !to && `${key.replace('logs', 'moment')}?name=${encodeURIComponent(name)}&at=${from}`;
+}
+
+export function logs(name, route) {
+  const { key, search, from, to } = route;
+  if (!name) return [heading('Logs', h('div.buttons', null, chooser())), empty('Choose a stack or a service.')];
+  const kind = key === 'logs' ? 'service' : key.replace('-logs', '');
+  const subject = search ? `Lines with "${search}"` : from && !to ? moment(from) : '';
+  const ways = [
+    link(kind, name, `Open ${name}`),
+    (search || from) && kind !== 'node' && link(key, name, 'Follow the log'),
   ];
+  return [
+    heading('Logs', h('div.buttons', null, chooser(key, name), searchForm(key, name))),
+    h('div.heading.search', null, subject && h('strong', null, subject), ways, rangeForm(key, name, from, to)),
+    h('div.log-host', { 'data-own': true }),
+    // These come last, because they may appear while the log is being read.
+    h('div', null, [...(state.view.logNotes ?? []), state.failures.logs].map(notice)),
+    h('div', null, momentFeed(route) && [h('h2', null, 'Events around it'), timeline(30, 'within half an hour')]),
+  ];
+}
+
+/** Puts the route's pane into the page, after each drawing. A page without a log ends the pane. */
+export function mountLog({ key, name, search, from, to }) {
+  const host = document.querySelector('.log-host');
+  if (current && (!host || current.hash !== location.hash)) {
+    current.pane.close();
+    current = null;
+  }
+  if (!host) return;
+  current ??= {
+    hash: location.hash,
+    pane: new LogPane({
+      feed: `${key}?name=${encodeURIComponent(name)}`,
+      label: `Logs of ${name}`,
+      search,
+      from: from && exactTime(from),
+      to: to && exactTime(to),
+      // A node limits the logs that are open at once.
+      follows: key !== 'node-logs',
+      pathOf: (time) => path(key, name, '', time),
+    }),
+  };
+  if (!host.contains(current.pane.element)) host.replaceChildren(current.pane.element);
+  host.classList.toggle('short', Boolean(from && !to));
+  current.pane.update(state.view.filter ?? '');
 }

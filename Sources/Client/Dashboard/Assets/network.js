@@ -1,7 +1,7 @@
 // The mesh: how each pair of nodes is connected.
 import { h } from './dom.js';
 import { groupBy, nodeStatus, state, word } from './state.js';
-import { age, badge, empty, heading, notice, section, symbols, table } from './widgets.js';
+import { age, badge, empty, heading, notice, pending, section, symbols, table } from './widgets.js';
 
 const tones = { unreachable: 'bad', relayed: 'warn', direct: 'good', idle: 'idle' };
 const rank = (peer) => Object.keys(tones).indexOf(word(peer.path));
@@ -52,6 +52,6 @@ export function network() {
   return [
     heading('Network'), h('div', null, [state.failures.peers, ...answer?.notes ?? []].map(notice)),
     peers.length ? [drawing(peers), section('Paths', table(['From', 'To', 'Path', 'Endpoint', 'Round trip', 'Handshake'], rows))]
-      : answer ? empty('One node needs no mesh. It forms by itself when a second one joins:', 'warren cluster join-token worker') : empty('Loading…'),
+      : answer ? empty('One node needs no mesh. It forms by itself when a second one joins:', 'warren cluster join-token worker') : pending('peers'),
   ];
 }

@@ -1,29 +1,34 @@
 // What is wrong now, the stacks, what happened lately, and the machines.
 import { button } from './actions.js';
+import { advice } from './advice.js';
+import { rangeButtons } from './charts.js';
 import { h } from './dom.js';
 import { timeline } from './lists.js';
+import { meters, nodeButtons, nodeFacts } from './nodes.js';
 import { problems } from './problems.js';
 import { noServices, serviceTable } from './services.js';
 import { stackTable } from './stacks.js';
 import { clusterFailure, groupBy, nodeStatus, stackOf, state, taskName, taskStatus, word } from './state.js';
-import { age, badge, bytes, heading, path, percent, plural, section, symbols } from './widgets.js';
+import { age, badge, heading, link, path, plural, section, span, symbols } from './widgets.js';
 
 const [mostTiles, mostEvents, mostGaps] = [120, 8, 12];
+const mostServers = 3;
 
 function attention(isStale) {
-  const { conditions = [], omitted = 0, incidents = [], failedWork = [] } = state.status ?? {};
+  const { conditions = [], omitted = 0, incidents = [], failedWork = [], outages = [] } = state.status ?? {};
   const card = (status, text) => h('div.card.health', null, badge(status), text);
   if (conditions.length) return problems(conditions, omitted);
   if (isStale) return card(['warn', 'Unknown'], 'The present state cannot be read.');
   if (state.failures.status) return card(['warn', 'Unknown'], state.failures.status);
   if (!state.status) return card(['busy', 'Loading'], '');
-  const [last] = [...incidents, ...failedWork].sort((one, other) => Date.parse(other.lastAt) - Date.parse(one.lastAt));
-  return card(['good', 'Healthy'], last ? `Nothing is wrong now. The last incident was in ${last.service ?? `the ${last.work}`}, ${age(last.lastAt)}.` : 'Nothing needs attention.');
+  const [last] = [...incidents, ...failedWork, ...outages].sort((one, other) => Date.parse(other.lastAt) - Date.parse(one.lastAt));
+  if (last?.nodeId) return card(['good', 'Healthy'], h('span', null, link('node', last.nodeId), ` was down for ${span(parseFloat(last.length ?? 0))}, until ${age(last.lastAt)}.`));
+  return card(['good', 'Healthy'], last ? h('span', null, 'Last incident: ', last.service ? link('service', last.service) : `the ${last.work}`, `, ${age(last.lastAt)}.`) : 'Nothing needs attention.');
 }
 
 function gaps(all) {
   return h('ul.card.problems.gaps', null,
-    all.slice(0, mostGaps).map(({ summary, nextStep }) => h('li', null, h('div', null, summary, h('div', null, h('small', null, `Next: ${nextStep}`))))),
+    all.slice(0, mostGaps).map(({ summary, nextStep }) => h('li', null, h('div', null, summary, advice(nextStep)))),
     all.length > mostGaps && h('li', null, `and ${all.length - mostGaps} more, which "warren status" lists`));
 }
 
@@ -41,13 +46,11 @@ function managers(isStale) {
     h('small', null, isStale ? 'No quorum is reachable.' : voters.length > 0 && `Quorum: ${healthy} of ${plural(voters.length, 'voter')} up, ${needed} needed.`));
 }
 
-const meter = (name, value, max, text) =>
-  h('div.meter', null, h('span', null, name), h('progress', { value: value ?? 0, max: max || 1, 'aria-label': name }), h('span', null, text));
-
-function disks(node) {
-  const { disks: all = [] } = state.view.disks?.find((report) => report.nodeId === node.id) ?? {};
-  return all.map(({ directory, totalBytes, freeBytes = 0 }) =>
-    h('div.disk', null, meter('Disk', totalBytes - freeBytes, totalBytes, `${bytes(freeBytes)} free of ${bytes(totalBytes)}`), h('small', null, directory)));
+/** The first few workers in one line each, so that a phone's first screen has them. */
+function servers() {
+  const workers = state.nodes.filter((node) => node.roles.map(word).includes('worker'));
+  return workers.length <= mostServers && workers.map((node) =>
+    h('a.card.server', { href: path('node', node.id), 'aria-label': `Charts of node ${node.id}` }, h('strong', null, node.id), meters(node, { isBrief: true })));
 }
 
 function tile(task) {
@@ -57,20 +60,11 @@ function tile(task) {
 }
 
 function nodeCard(node, tasks) {
-  const usage = state.nodeUsage.get(node.id);
-  const cores = Number(node.description?.resources?.nanoCpus ?? 1e9) / 1e9;
-  const roles = node.roles.map(word);
-  const isDrained = word(node.availability) === 'drain';
-  const busy = usage?.cpuPercent === undefined ? undefined : Math.min(100, usage.cpuPercent / cores);
   const ordered = tasks.length > mostTiles ? tasks.toSorted((one, other) => (taskStatus(one)[0] === 'good') - (taskStatus(other)[0] === 'good')) : tasks;
   return h('article.card.node', null,
-    h('div.heading', null, h('h3', null, node.id), badge(nodeStatus(node)),
-      roles.includes('worker') && h('div.buttons', null, isDrained ? button('activate', node.id) : state.nodes.length > 1 && button('drain', node.id))),
-    h('small', null, [roles.join(' and '), plural(cores, 'core'), node.description?.architecture].filter(Boolean).join(' · ')),
-    roles.includes('worker') ? [
-      meter('CPU', busy, 100, percent(busy)),
-      meter('Memory', usage?.memoryBytes, usage?.memoryLimitBytes, usage ? `${bytes(usage.memoryBytes)} of ${bytes(usage.memoryLimitBytes)}` : '–'),
-      disks(node),
+    h('div.heading', null, h('h3', null, link('node', node.id)), badge(nodeStatus(node)), nodeButtons(node)), nodeFacts(node),
+    node.roles.map(word).includes('worker') ? [
+      meters(node),
       h('div.tiles', null, ordered.slice(0, mostTiles).map(tile),
         tasks.length > mostTiles && h('small', null, `and ${tasks.length - mostTiles} more`), !tasks.length && h('small', null, 'No tasks.')),
     ] : h('small', null, 'It runs no tasks.'));
@@ -86,11 +80,12 @@ export function overview() {
   const others = state.services.filter((service) => !stackOf(service));
   return [
     heading('Overview', h('small', null, counts.join(' · '))),
-    attention(isStale),
+    h('div.cards', null, attention(isStale), servers()),
     !state.services.length && noServices(),
-    stacks && section('Stacks', stacks),
+    stacks && h('section.stacks', null, h('h2', null, 'Stacks'), stacks,
+      h('div.buttons', null, button('check-all', 'all'), button('update-all', 'all'), state.view.backups?.length > 0 && button('backup-all', 'all'))),
     others.length > 0 && section('Services without a stack', serviceTable(others)),
-    h('div.columns', null, section('Lately', timeline(mostEvents)), state.status?.gaps && section('Not protected', gaps(state.status.gaps))),
+    h('div.columns', null, section('Lately', timeline(mostEvents), h('div.buttons.ranges', null, rangeButtons())), state.status?.gaps && section('Not protected', gaps(state.status.gaps))),
     section('Nodes', h('div.grid', null, state.nodes.map((node) => nodeCard(node, byNode.get(node.id) ?? [])))),
     state.managers?.servers?.length > 1 && section('Managers', managers(isStale)),
   ];

@@ -1,5 +1,6 @@
 // The list of conditions, on the overview and on a stack's page.
 import { button } from './actions.js';
+import { advice } from './advice.js';
 import { h } from './dom.js';
 import { word } from './state.js';
 import { age, badge, link } from './widgets.js';
@@ -15,13 +16,13 @@ function silenceTarget({ subject, stacks = [] }) {
 
 function problem(condition) {
   const { severity, subject, summary, detail, since, nextStep, silenced, stacks = [] } = condition;
-  const page = subject.kind !== 'node' && stacks.length === 1 ? ['stack', stacks[0]] : subject.kind === 'service' && ['service', subject.name];
+  const page = subject.kind !== 'node' && stacks.length === 1 ? ['stack', stacks[0]] : ['service', 'node'].includes(subject.kind) && [subject.kind, subject.name];
   const target = silenceTarget(condition);
   return h('li', null, badge(word(severity) === 'critical' ? ['bad', 'Critical'] : ['warn', 'Warning']),
     h('div', null,
       h('strong', null, page ? link(...page, summary) : summary),
       detail && h('div', null, detail),
-      h('div', null, h('small', null, 'Began ', age(since), silenced && ' · Silenced', ` · Next: ${nextStep}`))),
+      h('div', null, h('small', null, 'Began ', age(since), silenced && ' · Silenced')), advice(nextStep)),
     h('div.buttons', null, target && button('silence', target, silenced ? 0 : silenceHours)));
 }
 

@@ -5,7 +5,7 @@ const tokenKey = 'warren-login';
 export const keepToken = (token) => (token ? localStorage.setItem(tokenKey, token) : localStorage.removeItem(tokenKey));
 
 export const request = (path, options = {}, credential = localStorage.getItem(tokenKey)) =>
-  fetch(path, { ...options, headers: credential ? { 'Warren-Login': credential } : {} });
+  fetch(path, { ...options, headers: { ...options.headers, ...credential && { 'Warren-Login': credential } } });
 
 /** Calls handle(name, data) for each server-sent event, until the response ends. */
 export async function readEvents(response, handle) {
@@ -21,8 +21,19 @@ export async function readEvents(response, handle) {
   }
 }
 
+/** Returns the one event of this name that a feed sends before it ends. */
+export async function readOnce(path, wanted) {
+  const response = await request(`feeds/${path}`);
+  if (!response.ok) throw new Error((await response.text()).trim());
+  const events = {};
+  await readEvents(response, (name, data) => { events[name] = data; });
+  if (events[wanted]) return events[wanted];
+  throw new Error((events.failure ?? events.logout)?.message ?? 'the connection was lost');
+}
+
 /**
  * Follows a feed, and connects again whenever it ends. A refused login arrives as the event 'unauthorized'.
+ * @param path may be a function, which is asked at each connection
  * @returns {() => void} a function that ends it
  */
 export function subscribe(path, handle, { onopen, onclose } = {}) {
@@ -31,7 +42,7 @@ export function subscribe(path, handle, { onopen, onclose } = {}) {
   (async () => {
     while (!signal.aborted) {
       try {
-        const response = await request(`feeds/${path}`, { signal });
+        const response = await request(`feeds/${typeof path === 'function' ? path() : path}`, { signal });
         if (response.status === 401) handle('unauthorized', { message: (await response.text()).trim() });
         if (response.ok) {
           onopen?.();

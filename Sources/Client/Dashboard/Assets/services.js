@@ -2,8 +2,8 @@
 import { button } from './actions.js';
 import { charts } from './charts.js';
 import { h } from './dom.js';
-import { findService, serviceStatus, stackOf, state, taskName, tasksByService, taskStatus, usageOf, word } from './state.js';
-import { age, badge, bytes, empty, facts, filter, heading, joined, link, matches, moment, notice, path, percent, plural, section, table } from './widgets.js';
+import { findService, memoryOf, serviceStatus, stackOf, state, taskName, taskStatus, usageOf, word } from './state.js';
+import { age, badge, bytes, empty, facts, filter, heading, joined, link, matches, moment, notice, path, pending, percent, plural, section, table } from './widgets.js';
 
 const mostRows = 200;
 
@@ -13,8 +13,8 @@ const portText = (port) =>
 export const ports = ({ spec: { task: { ports: all = [] } } }) =>
   all.slice(0, mostPorts).map(portText).concat(all.length > mostPorts ? `${all.length - mostPorts} more` : []);
 export const mounts = ({ spec }, kind) => (spec.task.container.mounts ?? []).filter((mount) => word(mount.kind) === kind);
-const mountText = (mount) => `${mount.source ?? 'anonymous'} at ${mount.target}${mount.readOnly ? ' (read-only)' : ''}`;
-const lines = (texts) => (texts.length ? texts.map((text) => h('div', null, text)) : '–');
+export const mountText = (mount) => `${mount.source ?? 'anonymous'} at ${mount.target}${mount.readOnly ? ' (read-only)' : ''}`;
+export const lines = (texts) => (texts.length ? texts.map((text) => h('div', null, text)) : '–');
 export const logsLink = (view, name) => h('a.button', { href: path(view, name) }, 'Logs');
 const nextRun = ({ scheduleState }) => scheduleState?.nextRunAt && moment(scheduleState.nextRunAt);
 
@@ -42,13 +42,12 @@ export const noServices = () => empty('No services yet. Deploy a Compose file:',
 export function serviceTable(services) {
   if (!state.services.length) return noServices();
   if (!services.length) return empty('No service matches.');
-  const tasks = tasksByService();
   const rows = services.slice(0, mostRows).map((service) => [
     link('service', service.spec.name), stackOf(service) ? link('stack', stackOf(service)) : '–',
-    badge(serviceStatus(service, tasks.get(service.spec.name) ?? [])),
+    badge(serviceStatus(service)),
     nextRun(service) ? `next run ${nextRun(service)}` : `${service.tally.running}/${service.tally.desired}`,
     image(service), joined(ports(service)), percent(usageOf(service)?.cpuPercent),
-    usageOf(service) ? bytes(usageOf(service).memoryBytes) : '–',
+    usageOf(service) ? bytes(memoryOf(usageOf(service))) : '–',
   ]);
   return [
     table(['Service', 'Stack', 'State', 'Replicas', 'Image', 'Ports', 'CPU', 'Memory'], rows),
@@ -129,7 +128,7 @@ export function service(name) {
   const { detail } = state.view;
   const runs = detail?.tasks.filter((task) => task.run) ?? [];
   return [
-    heading(name, badge(serviceStatus(found, tasksByService().get(name) ?? [])), h('div.buttons', null,
+    heading(name, badge(serviceStatus(found)), h('div.buttons', null,
       logsLink('logs', name), !spec.schedule && spec.replicated && button('scale', name, spec.replicated.replicas ?? 0),
       button(found.control?.stopped ? 'start' : 'stop', name),
       !spec.schedule && (button('restart', name) || button('restart-containers', name)),
@@ -138,7 +137,7 @@ export function service(name) {
       detail && lastLines(detail.tasks)),
     charts([found], 'service', name),
     spec.schedule ? section('Schedule', scheduleFacts(found))
-      : section('Tasks', detail ? taskTable(detail.tasks.filter((task) => !task.run)) : empty('Loading…')),
+      : section('Tasks', detail ? taskTable(detail.tasks.filter((task) => !task.run)) : pending('service')),
     detail && (spec.schedule || runs.length > 0) && section('Runs', runTable(runs)),
     section('Configuration', facts([
       ['Image', image(found)], ['Replicas', `${tally.running} of ${tally.desired} running${spec.global ? ', one on each node' : ''}`],
@@ -146,6 +145,6 @@ export function service(name) {
       ['Virtual IP', found.virtualIp ?? '–'], ['Volumes', lines([...mounts(found, 'volume'), ...mounts(found, 'bind')].map(mountText))],
       ['Labels', lines(Object.entries(spec.labels ?? {}).map((pair) => pair.join('=')))],
     ])),
-    section('Revisions', detail ? revisionTable(found, detail.revisions) : empty('Loading…')),
+    section('Revisions', detail ? revisionTable(found, detail.revisions) : pending('service')),
   ];
 }

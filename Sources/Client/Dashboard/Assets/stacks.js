@@ -4,29 +4,23 @@ import { charts } from './charts.js';
 import { h } from './dom.js';
 import { standby, timeline } from './lists.js';
 import { problems } from './problems.js';
-import { imageStatus, logsLink, mounts, networks, ports, rollout, serviceTable } from './services.js';
-import { groupBy, may, serviceStatus, servicesOf, stackOf, state, tasksByService, usageOf, word } from './state.js';
-import { age, badge, bytes, empty, facts, heading, joined, link, moment, notice, plural, section, table } from './widgets.js';
+import { imageStatus, lines, logsLink, mounts, mountText, networks, ports, rollout, serviceTable } from './services.js';
+import { groupBy, may, memoryOf, serviceStatus, servicesOf, stackOf, state, tasksByService, usageOf, word } from './state.js';
+import { age, badge, bytes, empty, facts, heading, joined, link, moment, momentPath, notice, pending, plural, section, table } from './widgets.js';
 
 const worstFirst = ['bad', 'warn', 'busy', 'idle', 'good'];
 // SSH, mail, DNS, brokers and databases: a browser cannot open these.
 const otherProtocols = new Set([22, 25, 53, 143, 465, 587, 993, 1883, 3306, 5432, 5672, 6379, 11211, 27017]);
 const [mostLinks, mostEvents] = [4, 30];
 
-/** Without the services that only 'compose run' has stored, such as the tools of a profile. */
-function lasting(services) {
-  const started = services.filter((service) => !(service.waitsToStart && service.control?.stopped));
-  return started.length ? started : services;
-}
-
 const distinct = (items) => [...new Set(items)];
 const isOfDrill = (service) => service.spec.labels['io.warren.drill'] === stackOf(service);
 const shortName = (service) => service.spec.name.replace(`${stackOf(service)}_`, '');
 
-/** The state of the stack's worst service. A job that has completed counts as running. */
-function stackStatus(services, tasks) {
-  const all = lasting(services).map((service) => ({ service, status: serviceStatus(service, tasks.get(service.spec.name) ?? []) }));
-  const servers = all.filter(({ status }) => status[1] !== 'completed');
+/** The state of the stack's worst service. Jobs that have completed, and tools that were never started, do not count. */
+function stackStatus(services) {
+  const all = services.map((service) => ({ service, status: serviceStatus(service) }));
+  const servers = all.filter(({ status }) => !['completed', 'not started'].includes(status[1]));
   const [worst = all[0]] = servers.toSorted((one, other) => worstFirst.indexOf(one.status[0]) - worstFirst.indexOf(other.status[0]));
   const [tone, text] = worst.status;
   if (tone === 'good') return [tone, 'running'];
@@ -75,9 +69,10 @@ export function stackTable() {
   });
   const seesBackups = may('ListBackups');
   return stacks.length > 0 && table(['Stack', 'State', 'Links', seesBackups && 'Last backup', 'New images', 'Memory'].filter(Boolean), stacks.map(([name, services]) => [
-    link('stack', name), badge(stackStatus(services, tasks)), links(services, tasks),
+    link('stack', name), badge(stackStatus(services)), links(services, tasks),
     seesBackups && joined(backups(name).map(lastBackup).concat(leftOut(name).length ? badge(['warn', `${leftOut(name).length} left out`]) : [])),
-    news(services).length ? news(services) : '–', bytes(services.reduce((sum, service) => sum + Number(usageOf(service)?.memoryBytes ?? 0), 0)),
+    news(services).length ? news(services) : h('small.calm', null, services.some(({ imageCheck }) => word(imageCheck?.state) === 'current') ? 'none' : 'not checked'),
+    bytes(services.reduce((sum, service) => sum + memoryOf(usageOf(service)), 0)),
   ].filter((cell) => cell !== false)));
 }
 
@@ -118,7 +113,7 @@ function operation({ kind, subject, state: phase, meta, progress, doneBytes, tot
 
 function crash({ service, exit }) {
   return h('div.card.rollout.crash', null,
-    h('div', null, h('strong', null, link('service', service)), ` failed ${age(exit.at)}: ${exit.reason}. Its last lines:`),
+    h('div', null, h('strong', null, link('service', service)), ' failed ', h('a', { href: momentPath('service', service, exit.at) }, age(exit.at)), `: ${exit.reason}. Its last lines:`),
     h('pre', null, exit.lastLines.join('\n')));
 }
 
@@ -133,12 +128,15 @@ function deployTable(deploys) {
 }
 
 function buttons(name, services) {
-  const [current] = state.view.detail?.deploys ?? [];
+  const deploys = state.view.detail?.deploys ?? [];
+  const [current] = deploys;
+  const started = services.filter((service) => service.state?.text !== 'not started');
   const isStopped = (service) => service.control?.stopped;
   return h('div.buttons', null, logsLink('stack-logs', name),
-    services.some(isStopped) && button('start-stack', name),
-    !services.every(isStopped) && [button('stop-stack', name), button('restart-stack', name), button('update-stack', name)],
+    (started.length ? started : services).some(isStopped) && button('start-stack', name),
+    !services.every(isStopped) && [button('stop-stack', name), button('restart-stack', name), button('check-stack', name), button('update-stack', name)],
     current?.previous && button('rollback-stack', name, current.number, `to deploy ${current.previous}`),
+    deploys.some((deploy) => deploy.checkpoint) && button('rollback-data-stack', name, current.number),
     state.view.backups?.length > 0 && button('backup-stack', name));
 }
 
@@ -148,19 +146,21 @@ export function stack(name) {
   const tasks = tasksByService();
   const { detail, operations = [] } = state.view;
   const conditions = (state.status?.conditions ?? []).filter((condition) => condition.stacks?.includes(name));
+  const commit = detail?.commit;
   const crashes = (detail?.crashes ?? []).filter(({ exit }) => Date.now() - Date.parse(exit.at) < 7 * 86_400_000);
   return [
-    heading(name, badge(stackStatus(services, tasks)), h('small', null, plural(services.length, 'service')), buttons(name, lasting(services))),
+    heading(name, badge(stackStatus(services)), h('small', null, plural(services.length, 'service')), buttons(name, services)),
     h('div.cards', null, notice(!state.failures.managers && state.failures.stack), conditions.length > 0 && problems(conditions),
       operations.map(operation), crashes.map(crash),
       services.map((service) => rollout(service, { showsLines: !crashes.some((found) => found.service === service.spec.name) }))),
     section('Services', serviceTable(services)), charts(services, 'stack', name),
-    section('Timeline', timeline(mostEvents), h('small', null, 'For more: ', h('code', null, `warren events --stack ${name} --since 7d`))),
-    section('Deploys', detail ? deployTable(detail.deploys) : empty('Loading…')),
-    may('ListBackups') && section('Protection', state.view.backups ? protection(name, services) : empty(state.failures.backups ?? 'Loading…')),
+    section('Timeline', timeline(mostEvents)),
+    section('Deploys', detail ? deployTable(detail.deploys) : pending('stack')),
+    may('ListBackups') && section('Protection', state.view.backups ? protection(name, services) : pending('backups')),
     section('Resources', facts([
       ['Links', links(services, tasks)], ['Ports', joined(services.flatMap(ports))], ['Networks', joined(distinct(services.flatMap(networks)))],
-      ['Volumes', joined(distinct(services.flatMap((service) => mounts(service, 'volume').map((mount) => mount.source ?? 'anonymous'))))],
+      ['Mounts', lines(services.flatMap((service) => [...mounts(service, 'volume'), ...mounts(service, 'bind')].map((mount) => `${shortName(service)}: ${mountText(mount)}`)))],
+      ['Commit', commit ? h('code', null, commit) : '–'],
     ])),
   ];
 }

@@ -30,16 +30,6 @@ export function setView(values) {
 
 const byName = (rows) => new Map(rows.map((row) => [row.name, row]));
 
-function append(list, item) {
-  // Tasks are read side by side, so lines do not arrive in order.
-  const time = Date.parse(item.at);
-  const items = state.view[list] ??= [];
-  items.splice(items.findLastIndex((other) => other.time <= time) + 1, 0, { ...item, time });
-  if (items.length > listLength) items.shift();
-}
-
-const decode = (base64) => new TextDecoder().decode(Uint8Array.from(atob(base64 ?? ''), (character) => character.charCodeAt(0)));
-
 const handlers = {
   caller: (caller) => Object.assign(state, { caller }),
   // The feed ends after this event. With a login, the next request says what the user can do.
@@ -64,61 +54,51 @@ const handlers = {
   disks: (disks) => setView({ disks }),
   operations: (operations) => setView({ operations }),
   stack: (detail) => setView({ detail }),
-  searched: () => setView({ hasSearched: true }),
   history: (history) => setView({ history }),
   service: (detail) => setView({ detail }),
-  event: (event) => append('events', event),
-  // Without terminal escape sequences.
-  log: (entry) => append('logs', { ...entry, line: decode(entry.line).replace(/\x1b\[[0-9;?]*[A-Za-z]/g, '') }),
+  events: (events) => setView({ events }),
+  event: (event) => setView({ events: [...(state.view.events ?? []).slice(1 - listLength), event] }),
   failure: ({ part, message }) => { state.failures[part] = message; },
 };
 
-function handle(name, data) {
+/** Takes an event of a feed. */
+export function receive(name, data) {
   delete state.failures[name];
   handlers[name]?.(data);
   changed();
 }
 
-// The functions that end the three feeds.
-let cluster = null;
-let view = null;
-let recorded = null;
-
-/** Follows the recorded usage of the last days. 0 days ends that. */
-export function followHistory(days, feed) {
-  recorded?.();
-  delete state.failures.history;
-  recorded = days ? subscribe(feed, handle) : null;
-  setView({ days, historyFeed: feed, history: null });
-}
+/** The functions that end the open feeds, by their paths. */
+const feeds = new Map();
 
 export function unfollow() {
-  for (const end of [cluster, view, recorded]) end?.();
-  [cluster, view, recorded] = [null, null, null];
+  for (const end of feeds.values()) end();
+  feeds.clear();
 }
 
-/** Follows the cluster, and the feed of a view. A hidden tab follows nothing: browsers allow six connections to a host. */
-export function follow(feed) {
-  if (document.hidden || state.logout) {
-    unfollow();
-    return;
+const clusterOptions = {
+  onopen: () => Object.assign(state, { isConnected: true, wasConnected: true }),
+  onclose() {
+    Object.assign(state, { isConnected: false, hasFailed: true });
+    changed();
+  },
+};
+
+/** Follows the cluster, and these feeds. A hidden tab follows nothing: browsers allow six connections to a host. */
+export function follow(paths) {
+  const wanted = document.hidden || state.logout ? [] : ['cluster', ...paths];
+  for (const [path, end] of feeds) {
+    if (wanted.includes(path)) continue;
+    end();
+    feeds.delete(path);
   }
-  view?.();
-  recorded?.();
-  cluster ??= subscribe('cluster', handle, {
-    onopen: () => Object.assign(state, { isConnected: true, wasConnected: true }),
-    onclose() {
-      Object.assign(state, { isConnected: false, hasFailed: true });
-      changed();
-    },
-  });
-  if (state.view.days) recorded = subscribe(state.view.historyFeed, handle);
-  view = feed && subscribe(feed, handle, {
-    onopen() {
-      for (const part of ['logs', 'events', 'service', 'stack']) delete state.failures[part];
-      setView({ logs: [], events: [], hasSearched: false });
-    },
-  }) || null;
+  for (const path of wanted) if (!feeds.has(path)) feeds.set(path, subscribe(path, receive, path === 'cluster' ? clusterOptions : {}));
+}
+
+export function leaveView() {
+  state.view = {};
+  for (const part of ['logs', 'events', 'history', 'service', 'stack']) delete state.failures[part];
+  follow([]);
 }
 
 export const may = (method) => state.caller.methods.includes(method);
@@ -129,6 +109,7 @@ export const servicesOf = (stack) => state.services.filter((service) => stackOf(
 export const taskName = (task) =>
   `${task.serviceName}.${task.run ? `run-${task.id.slice(0, 6)}` : task.slot ?? task.nodeId ?? ''}`;
 export const usageOf = (service) => state.history.at(-1)?.services.get(service.spec.name);
+export const memoryOf = (usage) => Math.max(0, Number(usage?.memoryBytes ?? 0) - Number(usage?.cacheBytes ?? 0));
 
 export function groupBy(items, key) {
   const groups = new Map();
@@ -149,30 +130,12 @@ export function taskStatus({ status }) {
   return [['complete', 'shutdown'].includes(phase) ? 'idle' : 'busy', phase];
 }
 
-/** The worst condition of the service, or the outage of a node that it lacks replicas for. */
-function fault({ spec, tally }) {
-  const found = state.status?.conditions?.find(({ kind, subject, services }) => services?.includes(spec.name)
-    && (subject.kind === 'service' || kind === 'node-down' && tally.running < tally.desired));
-  return found && [word(found.severity) === 'critical' ? 'bad' : 'warn', found.kind.replaceAll('-', ' ')];
-}
-
-/** @param tasks the service's current tasks */
-export function serviceStatus(service, tasks) {
-  const { running, desired } = service.tally;
-  const rollout = word(service.rollout?.state);
-  const isRollback = word(service.rollout?.kind) === 'rollback';
-  if (service.deleting) return ['idle', 'deleting'];
-  if (rollout === 'paused') return ['bad', isRollback ? 'rollback paused' : 'update paused'];
-  if (rollout === 'staged') return ['warn', 'awaits promotion'];
-  if (rollout === 'running') return ['busy', isRollback ? 'rolling back' : 'updating'];
-  if (service.waitingFor) return ['busy', `starts after ${service.waitingFor.join(', ')}`];
-  const condition = fault(service);
-  if (condition) return condition;
-  if (service.control?.stopped) return ['idle', 'stopped'];
-  if (service.spec.schedule) return service.scheduleState?.nextRunAt ? ['good', 'scheduled'] : ['idle', 'stopped'];
-  if (tasks.length && tasks.every((task) => word(task.status.state) === 'complete')) return ['idle', 'completed'];
-  if (running >= desired) return desired ? ['good', 'running'] : ['idle', 'stopped'];
-  return ['busy', 'not ready'];
+/** The worst condition of the service, or else the state that the managers give it. */
+export function serviceStatus({ spec, tally, state: own }) {
+  const found = state.status?.conditions?.find(({ subject }) => subject.kind === 'service' && subject.name === spec.name);
+  if (found) return [word(found.severity) === 'critical' ? 'bad' : 'warn', found.kind.replaceAll('-', ' ')];
+  // Managers of 0.6.0 give none.
+  return own ? [word(own.level).replace('warning', 'warn'), own.text] : ['idle', `${tally.running ?? 0} running`];
 }
 
 export function nodeStatus(node) {

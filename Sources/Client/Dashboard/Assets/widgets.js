@@ -15,6 +15,8 @@ export const percent = (value) => (value === undefined ? '–' : `${value.toFixe
 export const plural = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
 export const clock = (time) => new Date(time).toLocaleTimeString([], { hourCycle: 'h23' });
 export const moment = (time) => new Date(time).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' });
+export const shortMoment = (time) =>
+  new Date(time).toLocaleString([], { month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', hourCycle: 'h23' });
 
 export function span(seconds) {
   const [size, unit] = [[86400, 'd'], [3600, 'h'], [60, 'min']].find(([length]) => seconds >= length) ?? [1, 's'];
@@ -24,6 +26,8 @@ export function span(seconds) {
 export const age = (time) => (time ? `${span(Math.max(0, (Date.now() - Date.parse(time)) / 1000))} ago` : '–');
 
 export const path = (...parts) => `#/${parts.map(encodeURIComponent).join('/')}`;
+/** The logs and events of a moment. @param kind 'service', 'stack' or 'node' */
+export const momentPath = (kind, name, time) => path(kind === 'service' ? 'logs' : `${kind}-logs`, name, '', new Date(time).toISOString());
 export const link = (view, name, text = name) => h('a', { href: path(view, name) }, text);
 export const joined = (items) => (items?.length ? items.flatMap((item, index) => (index ? [', ', item] : item)) : '–');
 export const serviceLinks = (names) => joined(names?.map((name) => link('service', name)));
@@ -31,6 +35,10 @@ export const badge = ([tone, text]) => h(`span.badge.${tone}`, null, h('b', { 'a
 export const heading = (title, ...rest) => h('div.heading', null, h('h1', null, title), rest);
 export const section = (title, ...content) => h('section', null, h('h2', null, title), content);
 export const empty = (text, command) => h('div.card.empty', null, h('p', null, text), command && h('code', null, command));
+/** Stands for a part of a feed that has not arrived: it is loading, or has failed. */
+export const pending = (part) => (state.failures[part]
+  ? h('div.card.empty.failed', { role: 'alert' }, badge(['bad', 'could not be read']), h('p', null, state.failures[part]))
+  : h('div.card.empty.loading', { 'aria-busy': 'true' }, h('progress', { 'aria-label': 'Loading' }), h('p', null, 'Loading…')));
 export const notice = (text) => text && h('p.notice', null, text);
 export const facts = (pairs) => h('dl.card', null, pairs.map(([name, value]) => [h('dt', null, name), h('dd', null, value)]));
 

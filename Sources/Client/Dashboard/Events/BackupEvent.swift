@@ -9,6 +9,8 @@ struct BackupEvent: Encodable, Sendable {
   private var failures: [String] = []
   private var leftOut: [String] = []
 
+  var outcome: OutcomeEvent { OutcomeEvent(text: text, succeeded: succeeded) }
+
   mutating func add(_ progress: Warren_V1_BackupProgress) {
     let amount = progress.doneBytes > 0 ? ", \(ByteCount.text(progress.doneBytes))" : ""
     guard progress.hasResult else { return text = "\(progress.name): \(progress.step)\(amount)" }
@@ -25,7 +27,7 @@ struct BackupEvent: Encodable, Sendable {
     succeeded = results > 0 || leftOut.isEmpty
   }
 
-  mutating func fail(_ reason: String) {
+  private mutating func fail(_ reason: String) {
     text = reason
     succeeded = false
   }

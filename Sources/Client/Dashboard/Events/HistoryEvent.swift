@@ -2,31 +2,54 @@ import ClusterModel
 import WarrenAPI
 import WarrenProto
 
-/// The resource usage history of a service or a stack, and the events to mark on its charts.
+/// The resource usage history of a service, a stack or a node, and the events to mark on its charts.
 struct HistoryEvent: Encodable {
+  /// What one stack, or one service without a stack, has used on a node.
+  struct Share: Encodable {
+    let name: String
+    let isStack: Bool
+    let total: EncodableMessage
+  }
+
   private static let mostMarks = 300
 
-  let since: EncodableMessage
-  let periods: [EncodableMessage]
-  let marks: [EncodableMessage]
-  let notes: [String]
+  private let since: EncodableMessage
+  private let periods: [EncodableMessage]
+  private let marks: [EncodableMessage]
+  private let notes: [String]
+  private var shares: [Share] = []
 
-  init(_ usage: Warren_V1_ListUsageResponse, marks: [Warren_V1_Event], within timeline: Timeline, since: Timestamp) {
-    var timeline = timeline
-    let query = UsageQuery(since: since, step: Duration(wire: usage.step))
-    let sum = usage.history.filter { timeline.services.contains($0.name) && !$0.isNode }.map(UsageSeries.init(wire:))
-      .reduce(UsageSeries(service: "", periods: [])) { $0.beside($1, query) }
+  init(_ usage: Warren_V1_ListUsageResponse, _ events: [Warren_V1_Event], since: Timestamp, ofNode node: String? = nil)
+  {
+    let own = usage.history.filter { node == nil ? !$0.isNode : $0.isNode && $0.name == node }
     self.since = EncodableMessage(since.wire)
-    periods = sum.periods.map { EncodableMessage($0.wire) }
-    self.marks = marks.filter { timeline.includes($0) }.suffix(Self.mostMarks).map(EncodableMessage.init)
+    periods = Self.sum(own, of: usage, since: since).periods.map { EncodableMessage($0.wire) }
+    marks = events.filter(Self.isMark).suffix(Self.mostMarks).map(EncodableMessage.init)
     notes = usage.notes
   }
 
-  @Sendable static func isMark(_ event: Warren_V1_Event) -> Bool {
+  mutating func addShares(_ usage: Warren_V1_ListUsageResponse, of services: [Warren_V1_Service], since: Timestamp) {
+    let stacks = services.indexed(by: \.spec.name).compactMapValues(\.stack)
+    let groups = Dictionary(grouping: usage.history.filter { !$0.isNode }) { stacks[$0.name] ?? $0.name }
+    shares = groups.sorted(on: \.key).compactMap { name, series in
+      Self.sum(series, of: usage, since: since).total.map {
+        Share(name: name, isStack: stacks[series[0].name] != nil, total: EncodableMessage($0.wire))
+      }
+    }
+  }
+
+  private static func sum(
+    _ series: [Warren_V1_UsageSeries], of usage: Warren_V1_ListUsageResponse, since: Timestamp
+  ) -> UsageSeries {
+    let query = UsageQuery(since: since, step: Duration(wire: usage.step))
+    return series.map(UsageSeries.init(wire:)).reduce(UsageSeries(service: "", periods: [])) { $0.beside($1, query) }
+  }
+
+  private static func isMark(_ event: Warren_V1_Event) -> Bool {
     switch event.kind {
     case .stack: ["deployed", "rolled-back"].contains(event.action)
     case .service: ["updated", "rolling-back"].contains(event.action)
-    default: ["crashed", "memory-kill"].contains(event.action)
+    default: ["crashed", "memory-kill", "booted"].contains(event.action)
     }
   }
 }

@@ -40,7 +40,7 @@ final class BrowserLogins: Sendable {
   }
 
   /// Redeems a single-use invitation code, and returns a login token.
-  func logIn(code: String) async throws -> String {
+  func logIn(code: String, client: String) async throws -> String {
     guard open(code, for: .invitation) != nil else {
       throw WarrenError(
         .unauthenticated, "this link is incomplete, or not of this cluster; get another with 'warren access invite'")
@@ -49,6 +49,7 @@ final class BrowserLogins: Sendable {
     let key = P256.Signing.PrivateKey()
     let request = try Warren_V1_AcceptInvitationRequest.with {
       $0.code = code
+      $0.client = client
       $0.certificateRequest = Data(try CertificateRequest.make(for: "browser", key: key))
     }
     do {
@@ -56,6 +57,8 @@ final class BrowserLogins: Sendable {
       let answer = try await WarrenClient.connected(to: ManagerReach(manager), tls: tls) { client in
         try await client.call { try await $0.acceptInvitation(request, options: Self.call) }
       }
+      // Let one more use of the link reach the manager, which records it.
+      refused.withLockedValue { _ = $0.remove(code) }
       let context = Array(key.rawRepresentation) + (answer.issued.chain.first ?? Data())
       return Hexadecimal.text(try keys.seal(context, for: .browserContext))
     } catch {

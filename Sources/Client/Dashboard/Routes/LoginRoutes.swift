@@ -1,4 +1,5 @@
 import ClusterModel
+import HTTPServing
 import HTTPTypes
 import HummingbirdCore
 
@@ -12,6 +13,7 @@ struct LoginRoutes: Sendable {
   private static let credentialHeader = HTTPField.Name("Warren-Login")
   /// https://www.w3.org/TR/fetch-metadata/#sec-fetch-site-header
   private static let siteHeader = HTTPField.Name("Sec-Fetch-Site")
+  private static let forwardedHeader = HTTPField.Name("X-Forwarded-For")
 
   let logins: BrowserLogins
 
@@ -32,11 +34,27 @@ struct LoginRoutes: Sendable {
     }
     guard request.method == .post else { return .text(.methodNotAllowed, "This path needs POST.") }
     switch path.dropFirst() {
-    case ["login"]: return .text(.ok, try await logins.logIn(code: credential))
+    case ["login"]: return .text(.ok, try await logins.logIn(code: credential, client: Self.client(of: request)))
     case ["logout"]:
       try await logins.logOut(credential)
       return Response(status: .noContent)
     default: return .notFound
     }
+  }
+
+  /// The browser and its address, for `access list`. Both only help the owner to recognise a login.
+  static func client(of request: HTTPRequest) -> String {
+    let agent = request.headerFields[.userAgent] ?? ""
+    // Each browser also names those after it here.
+    let browsers = [("Edg", "Edge"), ("Firefox", "Firefox"), ("Chrome", "Chrome"), ("Safari", "Safari")]
+    let browser = browsers.first { agent.contains($0.0) }?.1 ?? "unknown browser"
+    let system = ["iPhone", "iPad", "Android", "Windows", "Mac", "Linux"].first(where: agent.contains)
+    var address = HTTPServer.clientAddress.map { String($0.trimmingPrefix("::ffff:")) }
+    // Only a proxy on this machine is believed.
+    if ["127.0.0.1", "::1"].contains(address), let forwarded = forwardedHeader.flatMap({ request.headerFields[$0] }) {
+      let last = String(forwarded.split { $0 == "," || $0 == " " }.last ?? "")
+      if IPAddressText.isValid(last) { address = last }
+    }
+    return browser + (system.map { " on \($0)" } ?? "") + (address.map { ", \($0)" } ?? "")
   }
 }

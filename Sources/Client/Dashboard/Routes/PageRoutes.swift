@@ -19,9 +19,11 @@ struct PageRoutes: Sendable {
     if path[0] == "actions" {
       guard request.method == .post else { return .text(.methodNotAllowed, "An action needs POST.") }
       let action = DashboardAction(rawValue: String(path[1]))
-      return await perform(action, on: parameter("name"), value: parameter("value").flatMap { UInt32($0) })
+      let waits = request.headerFields[.accept] == "text/event-stream"
+      return await perform(
+        action, on: parameter("name"), value: parameter("value").flatMap { UInt32($0) }, waits: waits)
     }
-    guard path[0] == "feeds", let feed = DashboardFeed(path[1], of: parameter("name"), search: parameter("search"))
+    guard path[0] == "feeds", let feed = DashboardFeed(path[1], parameter: parameter)
     else { return .notFound }
     guard request.method == .get else { return .text(.methodNotAllowed, "A feed needs GET.") }
     return stream { send in
@@ -30,14 +32,21 @@ struct PageRoutes: Sendable {
     }
   }
 
-  private func perform(_ action: DashboardAction?, on target: String?, value: UInt32?) async -> Response {
+  /// - Parameter waits: whether to stream the progress and the outcome of the work that the action begins.
+  private func perform(_ action: DashboardAction?, on target: String?, value: UInt32?, waits: Bool) async -> Response {
     guard let action, let target, value != nil || !action.needsValue else {
       return .text(.badRequest, "Unknown action, or its name or number is missing.")
     }
-    if action == .backUpStack { return stream { await backend.backUp(stack: target, send: $0) } }
     do {
-      let notes = try await backend.perform(action, on: target, value: value ?? 0)
-      return notes.isEmpty ? Response(status: .noContent) : .text(.ok, notes.joined(separator: "\n"))
+      let receipt = try await backend.perform(action, on: target, value: value ?? 0)
+      guard let work = receipt.work, waits || !work.hasBegun else {
+        return receipt.notes.isEmpty ? Response(status: .noContent) : .text(.ok, receipt.notes.joined(separator: "\n"))
+      }
+      let notes = try receipt.notes.json()
+      return stream { send in
+        await send("notes", notes)
+        await backend.report(work, send: send)
+      }
     } catch { return .failure(error) }
   }
 

@@ -7,7 +7,8 @@ import NIOCore
 extension Response {
   private static let policy = [
     "default-src 'none'", "script-src 'self'", "style-src 'self'", "img-src 'self'", "connect-src 'self'",
-    "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'", "require-trusted-types-for 'script'",
+    "manifest-src 'self'", "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
   ].joined(separator: "; ")
 
   static var notFound: Response { .text(.notFound, "There is no such page.") }

@@ -136,6 +136,5 @@ package struct VerdictWait {
 }
 
 extension Warren_V1_DeployProblem {
-  package var text: String { complete ? message : "\(name) \(message)" }
   var logLines: [String] { lastLines.map { "  " + TextTable.singleLine("\(name) | \($0)") } }
 }

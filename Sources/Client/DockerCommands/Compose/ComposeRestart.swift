@@ -1,7 +1,9 @@
 import ArgumentParser
 import ClientKit
+import ClusterModel
 import CommandKit
 import Manifests
+import WarrenAPI
 import WarrenProto
 
 struct ComposeRestart: AsyncParsableCommand {
@@ -21,9 +23,10 @@ struct ComposeRestart: AsyncParsableCommand {
     let project = try files?.project ?? Project(withoutFiles: common)
     let keys = noDeps ? services : project.restarting(with: services)
     try await project.options.withClient { client in
-      let deployed = try await project.deployed(keys, client).filter { !$0.wasNeverStarted }
-        // Skip an enabled scheduled job unless the user named it: a restart would end its current run for good.
-        .filter { !$0.spec.hasSchedule || $0.control.stopped || services.contains(project.key($0.spec.name)) }
+      let deployed = try await project.deployed(keys, client).filter {
+        let isNamed = services.contains(project.key($0.spec.name))
+        return try isNamed ? !$0.wasNeverStarted : ClusterService(wire: $0).restartsWithStack
+      }
       let replaced = try await files.map { CopyRefresh(files: $0, client: client) }?.run(for: deployed) ?? []
       try await project.control(.restart, deployed.filter { !replaced.contains($0.id) }, grace: stopping.grace, client)
     }

@@ -46,8 +46,8 @@ struct StatsOptions: ParsableArguments {
     return Google_Protobuf_Struct(texts: [
       "ID": usage.taskID, "Container": usage.taskID, "Name": name,
       "CPUPerc": String(format: "%.2f%%", usage.cpuPercent),
-      "MemUsage": pair(usage.memoryBytes, limit),
-      "MemPerc": String(format: "%.2f%%", 100 * Double(usage.memoryBytes) / Double(max(limit, 1))),
+      "MemUsage": pair(usage.memoryWithoutCache, limit),
+      "MemPerc": String(format: "%.2f%%", 100 * Double(usage.memoryWithoutCache) / Double(max(limit, 1))),
       "NetIO": pair(usage.networkReceivedBytes, usage.networkSentBytes),
       "BlockIO": pair(usage.diskReadBytes, usage.diskWrittenBytes), "PIDs": "\(usage.processes)",
     ])

@@ -122,6 +122,7 @@ extension Deployer {
       }
       $0.healthy = $0.conditions.isEmpty
       $0.incidents = status.incidents.filter { isOwn($0.service) }
+      $0.outages = status.outages
       $0.nodes = status.nodes
       $0.services = UInt32(clamping: view.services.count { isOwn($0.spec.name) })
       $0.gaps = status.gaps.filter { stacks.contains($0.subject) || isOwn($0.subject) }

@@ -68,7 +68,7 @@ enum FieldAccess {
     ContainerSpec: image ~entrypoint entrypoint_set ~args =env user working_directory hostname ~labels mounts read_only
       cap_add cap_drop devices init stop_signal stop_grace ulimits allow_new_privileges secrets secret_env configs
       options
-    ControlServicesRequest: services action grace request_id signal
+    ControlServicesRequest: services action grace request_id signal stack
     ControlServicesResponse: services
     CopyDestination: task path source_name chown_to_user
     CopyFromTaskRequest: task path follow_link
@@ -91,7 +91,7 @@ enum FieldAccess {
     DownService: name since virtual_ip image digest
     Drill: destination restore_time start_time
     EndRunRequest: task remove
-    Event: at kind action id name node_id message index caller stack services next_step
+    Event: at kind action id name node_id message index caller stack services next_step length
     ExecRequest: start stdin resize stdin_closed
     ExecResponse: stdout stderr exit_code
     ExecStart: task service command env working_directory user tty size detach
@@ -108,7 +108,7 @@ enum FieldAccess {
     Finding: kind severity object node_id position text path remedy
     FloatingAddress: ip subnet
     GRPCProbe: port service
-    GetCallerResponse: name role browser methods
+    GetCallerResponse: name role browser methods expires_at
     GetClusterInfoResponse: cluster_id leader_id leader_address servers commit_index version authority
     GetIngressRequest: page
     GetIngressResponse: settings proxy ~compose_file problems hosts next_page_token address_holders address_backups
@@ -123,10 +123,10 @@ enum FieldAccess {
     GetServiceRequest: id
     GetServiceResponse: service tally
     GetStackRequest: name
-    GetStackResponse: stack deploys
+    GetStackResponse: stack deploys commit
     GetStatusResponse: healthy conditions omitted silences nodes services gaps drained_nodes rebooting_nodes incidents
-      failed_work
-    Incident: service action count last_at work
+      failed_work outages
+    Incident: service action count last_at work node_id length
     GetTaskRequest: id
     GetTaskResponse: task
     GetVolumeByNameRequest: name
@@ -177,7 +177,7 @@ enum FieldAccess {
     ListStacksResponse: stacks -writable_paths
     ListTasksRequest: service node_id page current_only stack
     ListTasksResponse: tasks next_page_token
-    ListUsageRequest: since points services
+    ListUsageRequest: since points services node_id
     ListUsageResponse: usage notes history step
     ListVolumesRequest: page ask_nodes sizes paths deleted project
     ListVolumesResponse: volumes next_page_token notes
@@ -194,7 +194,7 @@ enum FieldAccess {
       clock_problem blocks relay_lane network_problem restart_deadline restarts_for_role -image_support
       reboot_deadline down_at -followers
     NodeDescription: hostname os architecture resources runtime_version warren_version kernel feature_level underlay
-      own_ports data_directory floating_address devices boot_id
+      own_ports data_directory floating_address devices boot_id outage
     NodeDevices: paths cdi problems
     NodeFaults: disk_low certificate_expires_at unreachable_peers mesh_down firewall_closed docker_copies
       disk_full lacks_inodes largest_items days_until_full dashboard_problem disks failed_helpers unfinished_takeovers
@@ -235,14 +235,15 @@ enum FieldAccess {
       highest_version
     SecretReference: name target uid gid mode secret_id version owned_by_user
     Service: id meta spec revision deleting tally revisions rollout waits_to_start waiting_for image_digests virtual_ip
-      pins awaited_jobs control applied_control pulled_digest schedule_state port_node_id image_check
+      pins awaited_jobs control applied_control pulled_digest schedule_state port_node_id image_check state
     ServiceChange: spec version position relative_mounts recreate no_start from_compose states_pull_policy
       build_repository built_image gateway_order any_gpu_vendor
     ServiceControl: stopped generation grace kill signal after_updates
-    ServiceLogsRequest: service task follow tail since
+    ServiceLogsRequest: service task follow tail since until
     ServiceRevision: number task made_at
     ServiceSpec: name ~labels replicated global task update rollback starts_after starts_after_completion
       starts_after_start schedule https http grpc backups standbys image_updates no_copy restarts_with
+    ServiceState: level text
     ServiceTally: running desired updated
     SignalTaskRequest: task signal
     SilenceAlertsRequest: target duration
@@ -261,11 +262,13 @@ enum FieldAccess {
     StandbyStatus: node_id state age reason policy volumes failover_obstacle auto_ready last_failover verification
       size_bytes
     StandbyVerification: verified_at ~differences difference_count
+    StartRestoreRequest: restore dry_run request_id
+    StartRestoreResponse: operation findings choices
     StartRunRequest: service request_id declared overrides ports service_ports attach tty remove local_node_id
     StartRunResponse: task findings
     StartUpdateRequest: stack services no_rehearsal deploy request_id no_copy
     StartUpdateResponse: operation
-    StreamEventsRequest: follow kinds since
+    StreamEventsRequest: follow kinds since until notable
     SupersededData: volume_name at data_time
     SyncFilesRequest: volume sync chunk
     SyncFilesResponse: report restarts_users trash_id notes
@@ -297,6 +300,7 @@ enum FieldAccess {
     UpdateServiceResponse: service previous_replicas findings
     Usage: node_id task_id container_id service stack slot at cpu_seconds memory_bytes memory_limit_bytes
       network_received_bytes network_sent_bytes disk_read_bytes disk_written_bytes processes name cpu_percent tasks
+      cache_bytes
     UsagePeriod: from to seconds cpu_percent cpu_peak_percent cpu_peak_at throttled_percent memory_bytes
       memory_peak_bytes memory_peak_at network_received_bytes network_sent_bytes disk_read_bytes disk_written_bytes
       disk_free_bytes

@@ -39,6 +39,24 @@ package enum CertificateConditions {
     }
     let root = cluster?.authority?.roots.first.flatMap { try? Certificate(derEncoded: $0) }
     let authority = expiry("certificate-expiring", .cluster, at: root?.expiresAt, next: "warren cluster rotate-ca")
-    return (nodes + contexts + [authority]).compactMap(\.self)
+    return (nodes + contexts + [authority]).compactMap(\.self) + endingLogins(inputs)
+  }
+
+  /// Reports the dashboard logins that are in use and end soon, unless their user has a later one in such a browser.
+  private static func endingLogins(_ inputs: ConditionInputs) -> [Condition] {
+    let logins = inputs.view.contexts.filter { $0.isBrowser && $0.isValid(at: inputs.now) }
+    func browser(_ login: IssuedContext) -> [String] { [login.name, String(login.client.prefix { $0 != "," })] }
+    return logins.filter { login in
+      login.renewalTime <= inputs.now && login.lastUsedAt.map { inputs.now - $0 < warningTime } == true
+        && !logins.contains { browser($0) == browser(login) && $0.expiresAt > login.expiresAt }
+    }.map { login in
+      let options = ["--role \(login.role)"] + login.stacks.map { "--stack \($0)" }
+      return Condition(
+        "login-expiring", .warning, ConditionSubject("context", login.name), incident: "login \(login.id)",
+        since: login.renewalTime,
+        summary: "a dashboard login of \(login.name) ends at \(login.expiresAt.wire.rfc3339)",
+        nextStep: "warren access invite \(login.name) \(options.joined(separator: " ")), "
+          + "or if unused: warren access revoke \(login.id)")
+    }
   }
 }

@@ -21,7 +21,7 @@ package struct IngressProjection {
     proxyNodes = view.ingressNodes
     nodes = proxyNodes.union(eligible.map(\.id))
     let isBehindProxy = view.ingressSettings?.trustedProxies.isEmpty == false
-    for var route in published.compactMap(\.route) {
+    for var route in published.compactMap(\.route) + [view.cluster?.dashboard?.redirect].compactMap(\.self) {
       route.isBehindProxy = isBehindProxy
       shared.append(.route(route))
     }

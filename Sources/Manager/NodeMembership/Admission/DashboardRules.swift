@@ -56,6 +56,7 @@ package enum DashboardRules {
   private static func newSettings(_ sealer: SecretSealer, in view: StoreView) throws -> DashboardSettings {
     let keys = Array(SealingKeyring().text.utf8)
     var settings = view.cluster?.disabledDashboard ?? DashboardSettings(sealedKeys: [])
+    settings.linksByAddress = true
     settings.sealedKeys = try sealer.keys().shared(in: view).seal(keys, for: .dashboardKeys)
     return settings
   }

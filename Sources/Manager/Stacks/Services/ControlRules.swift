@@ -6,6 +6,19 @@ import OCI
 import Orchestration
 
 package enum ControlRules {
+  /// The services that an action on a whole stack covers. Those that were never started, such as the ones that `compose
+  /// run` creates, are left out, unless the stack has no others.
+  package static func services(
+    ofStack name: String, for action: ServiceControl.Action, in view: StoreView
+  ) throws -> [ClusterService] {
+    let all = view.services(ofStack: name).filter { !$0.deleting }.sorted(on: \.spec.name)
+    if all.isEmpty { throw WarrenError(.notFound, "there is no stack \(name); see: warren stack list") }
+    let started = all.filter { !$0.wasNeverStarted }
+    let covered = action == .restart ? all.filter(\.restartsWithStack) : started.isEmpty ? all : started
+    if covered.isEmpty { throw WarrenError(.failedPrecondition, "stack \(name) has no service to \(action)") }
+    return covered
+  }
+
   /// - Throws: `failedPrecondition` when a task of the service is on a worker that is too old to obey.
   package static func control(
     _ old: ClusterService, _ action: ServiceControl.Action, grace: Duration?, signal: String = "", now: Timestamp,

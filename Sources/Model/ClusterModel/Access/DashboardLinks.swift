@@ -8,7 +8,11 @@ package struct DashboardLinks: Hashable, Sendable {
   package init(_ settings: DashboardSettings, nodes: some Sequence<ClusterNode>) {
     let managers = nodes.filter(\.isManager).sorted { $0.memberID < $1.memberID }
     let manager = managers.first { $0.state == .ready } ?? managers.first
-    let hosts = [settings.host, settings.listen.host, manager.flatMap { HostPort($0.apiAddress)?.host } ?? ""]
+    var machine = manager.flatMap { HostPort($0.apiAddress)?.host } ?? ""
+    if settings.linksByAddress, let description = manager?.description, machine == description.hostname {
+      machine = description.underlay?.addresses.first { IPv4Address($0) != nil } ?? machine
+    }
+    let hosts = [settings.host, settings.listen.host, machine]
     let host = hosts.first { !["", "0.0.0.0", "::"].contains($0) } ?? "localhost"
     let direct = "https://\(HostPort(host: host, port: settings.listen.port))/"
     overview = settings.proxyURL.isEmpty ? direct : settings.proxyURL
@@ -16,7 +20,7 @@ package struct DashboardLinks: Hashable, Sendable {
 
   /// The URL of the page that shows the condition's cause and offers the actions that can resolve it.
   package func page(of condition: Condition) -> String {
-    if condition.subject.isNode { return overview }
+    if condition.subject.isNode { return "\(overview)#/node/\(condition.subject.name)" }
     if condition.stacks.count == 1 { return "\(overview)#/stack/\(condition.stacks[0])" }
     return condition.subject.kind == "service" ? "\(overview)#/service/\(condition.subject.name)" : overview
   }

@@ -12,6 +12,9 @@ package struct DashboardSettings: Hashable, Sendable {
   package var listen = defaultListen
   /// The dashboard's URL behind the user's own reverse proxy. Empty if there is no such proxy.
   package var proxyURL = ""
+  /// Whether links name a manager by its IP address, if its API address is only the machine's name, which other devices
+  /// often cannot resolve. False for a dashboard that 0.6.0 enabled, because its logins belong to that name.
+  package var linksByAddress = false
   /// The keyring that encrypts invitation codes and the contexts (credentials) of logged-in browsers.
   package var sealedKeys: [UInt8]
   package var invitations: [Invitation] = []

@@ -11,6 +11,8 @@ package struct Invitation: Hashable, Sendable {
   /// The serial number of the inviter's client certificate. Nil if the inviter used the unix socket.
   package var issuerSerial: String?
   package var expiresAt = Timestamp.epoch
+  /// How long the login lasts. Nil in an invitation that 0.6.0 made.
+  package var validity: Duration?
   package var unknown = UnknownFields()
 
   package init(name: String, role: IssuedContext.Role) {

@@ -20,6 +20,8 @@ package struct IssuedContext: Hashable, Sendable, Identifiable {
   package var revokedAt: Timestamp?
   /// Whether this credential was issued to a browser at a dashboard login. The certificate carries the same flag.
   package var isBrowser = false
+  /// The browser and its address at the login, as the dashboard's process reported them.
+  package var client = ""
   package var unknown = UnknownFields()
 
   package init(serial: String, name: String, role: Role, expiresAt: Timestamp) {
@@ -30,4 +32,7 @@ package struct IssuedContext: Hashable, Sendable, Identifiable {
   }
 
   package func isValid(at now: Timestamp) -> Bool { revokedAt == nil && now < expiresAt }
+
+  /// When its user should be told to renew it: two weeks before its end, or for the last quarter of a short lifetime.
+  package var renewalTime: Timestamp { expiresAt + min(.seconds(14 * 86_400), (expiresAt - meta.createdAt) / 4) * -1 }
 }

@@ -55,11 +55,14 @@ package struct LogQuery: Sendable, Equatable {
   /// The number of lines from the end of the log. Nil means all lines.
   package var tail: Int?
   package var since: Timestamp?
+  /// The log ends before the first line of this time or later. `tail` counts from there.
+  package var until: Timestamp?
 
-  package init(follow: Bool = false, tail: Int? = nil, since: Timestamp? = nil) {
+  package init(follow: Bool = false, tail: Int? = nil, since: Timestamp? = nil, until: Timestamp? = nil) {
     self.follow = follow
     self.tail = tail
     self.since = since
+    self.until = until
   }
 }
 

@@ -18,6 +18,8 @@ package struct ResourceUsage: Sendable, Equatable {
   package var at = Timestamp.epoch
   package var cpuSeconds = 0.0
   package var memoryBytes: Int64 = 0
+  /// The reclaimable cache included in `memoryBytes`.
+  package var cacheBytes: Int64 = 0
   /// 0 means no limit.
   package var memoryLimitBytes: Int64 = 0
   package var networkReceivedBytes: Int64 = 0
@@ -28,8 +30,6 @@ package struct ResourceUsage: Sendable, Equatable {
 
   // The following fields are used only on the node, and are not sent to managers.
 
-  /// The reclaimable cache included in `memoryBytes`.
-  package var cacheBytes: Int64 = 0
   /// The part of the cache that Docker's clients subtract from `memoryBytes`.
   package var inactiveFileBytes: Int64 = 0
   package var throttledSeconds = 0.0

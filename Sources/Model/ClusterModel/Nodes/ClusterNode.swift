@@ -106,6 +106,8 @@ package struct NodeDescription: Hashable, Sendable {
   package var devices: NodeDevices?
   /// An id that changes when the machine restarts; empty before 0.6.0.
   package var bootID = ""
+  /// For how long the node was away before its daemon started. Nil if the previous daemon stopped in order.
+  package var outage: Duration?
   package var unknown = UnknownFields()
 
   package init(

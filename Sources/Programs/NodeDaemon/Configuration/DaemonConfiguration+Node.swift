@@ -19,6 +19,7 @@ extension DaemonConfiguration {
       runtimeVersion: runtimeVersion,
       warrenVersion: WarrenVersion.current, kernel: Self.text(&system.release))
     description.bootID = BootID.current().rawValue
+    description.outage = outage
     description.underlay = stored?.description.underlay
     if runsContainers { description.ownPorts = stored?.description.ownPorts ?? [] }
     if runsContainers { description.devices = stored?.description.devices }

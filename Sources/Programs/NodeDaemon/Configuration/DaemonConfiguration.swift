@@ -3,6 +3,7 @@ import ClusterSecurity
 import Consensus
 import Glibc
 import ProgramSupport
+import Worker
 
 /// A daemon's settings, validated once and completed with defaults.
 struct DaemonConfiguration: Sendable {
@@ -44,6 +45,8 @@ struct DaemonConfiguration: Sendable {
   let drainsOnStop: Bool
   let logDriver: ContainerOptions.LogDriver
   let keepsUsageHistory: Bool
+  /// Read before the recorder starts, because that overwrites the evidence.
+  let outage: Duration?
 
   var directory: DataDirectory { DataDirectory(dataDirectory) }
   var security: SecurityDirectory { directory.security }
@@ -77,6 +80,7 @@ struct DaemonConfiguration: Sendable {
     drainsOnStop = settings.drainsOnStop ?? false
     logDriver = settings.logDriver ?? .local
     keepsUsageHistory = settings.keepsUsageHistory ?? true
+    outage = keepsUsageHistory ? UsageRecorder.outage(in: "\(dataDirectory)/usage", now: .now) : nil
     socket = settings.socket ?? DaemonSocket.defaultPath
     guard socket.hasPrefix("/") else {
       throw WarrenError(.invalidArgument, "--socket \(socket) must be an absolute path")

@@ -26,7 +26,7 @@ package struct UsageReader: Sendable {
     return usage
   }
 
-  /// The CPU time and memory that the whole machine uses.
+  /// What the whole machine uses.
   package func machine() -> ResourceUsage {
     var usage = ResourceUsage()
     let ticks = lines("/proc/stat").first?.compactMap { Double($0) } ?? []
@@ -37,6 +37,17 @@ package struct UsageReader: Sendable {
     let memory = lines("/proc/meminfo")
     usage.memoryLimitBytes = Self.sum(after: "MemTotal", in: memory) * 1024
     usage.memoryBytes = usage.memoryLimitBytes - Self.sum(after: "MemAvailable", in: memory) * 1024
+    // Only Ethernet and wireless interfaces count, because bridges, tunnels and VLANs would count the same bytes again.
+    for fields in lines("/proc/net/dev")
+    where fields.count == 17 && ["en", "eth", "wl", "ww"].contains(where: fields[0].hasPrefix)
+      && !fields[0].contains(".")
+    {
+      usage.networkReceivedBytes &+= Int64(fields[1]) ?? 0
+      usage.networkSentBytes &+= Int64(fields[9]) ?? 0
+    }
+    let paging = read("/proc/vmstat")
+    usage.diskReadBytes = Self.counters(["pgpgin"], in: paging) * 1024
+    usage.diskWrittenBytes = Self.counters(["pgpgout"], in: paging) * 1024
     return usage
   }
 

@@ -103,11 +103,13 @@ package actor Agent {
   /// All tasks on this node, including ended tasks, each in the version that was first assigned.
   var tasks: [ClusterTask] { supervisors.values.map(\.firstTask) }
 
-  var runningTasks: [ClusterTask] {
-    supervisors.values.compactMap { supervisor in
+  var runningTasks: [ClusterTask] { latestTasks.filter { $0.status.state == .running } }
+
+  var latestTasks: [ClusterTask] {
+    supervisors.values.map { supervisor in
       var task = supervisor.firstTask
       task.status = latestStatus(of: supervisor)
-      return task.status.state == .running ? task : nil
+      return task
     }
   }
 

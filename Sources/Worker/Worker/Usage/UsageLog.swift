@@ -1,4 +1,5 @@
 import ClusterModel
+import FoundationEssentials
 import LogFiles
 
 /// The files of a node's usage history. See docs/design/history.md for their format.
@@ -15,15 +16,54 @@ struct UsageLog: Sendable {
 
   let directory: String
 
+  /// The file with the periods that have not ended. It exists until the recorder stops in order.
+  private var openFile: URL { URL(filePath: "\(directory)/open") }
+
+  var lastSampleTime: Timestamp? {
+    let attributes = try? FileManager.default.attributesOfItem(atPath: openFile.path)
+    return (attributes?[.modificationDate] as? Date).map { Timestamp(seconds: Int64($0.timeIntervalSince1970)) }
+  }
+
   func append(_ periods: [String: UsagePeriod], at time: Timestamp) {
-    if periods.isEmpty { return }
+    if !periods.isEmpty { append(Self.line(of: periods, at: time), at: time) }
+  }
+
+  /// Overwrites the file of open periods. Each of its lines is a time in seconds and a line of the log.
+  func keep(open lines: [[String: UsagePeriod]]) {
+    let text = lines.compactMap { periods in
+      periods[""].map { "\($0.to.seconds) \(Self.line(of: periods, at: $0.to))\n" }
+    }
+    try? FileManager.default.createDirectory(
+      atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    try? Data(text.joined().utf8).write(to: openFile)
+  }
+
+  func close() { try? FileManager.default.removeItem(at: openFile) }
+
+  /// Appends the periods that a crash or a power cut has kept out of the log.
+  func recoverOpenPeriod() async {
+    guard let data = try? Data(contentsOf: openFile) else { return }
+    let last = try? await LogReader(directory: directory).lines(LogQuery(tail: 1)).first { _ in true }
+    for line in String(decoding: data, as: UTF8.self).split(separator: "\n") where line.hasSuffix(Self.end) {
+      let parts = line.split(separator: " ", maxSplits: 1)
+      guard parts.count == 2, let seconds = Int64(parts[0]), seconds > last?.at.seconds ?? 0, seconds < 1 << 32 else {
+        continue
+      }
+      append(String(parts[1]), at: Timestamp(seconds: seconds))
+    }
+  }
+
+  private func append(_ line: String, at time: Timestamp) {
     var limits = LogLimits()
     limits.files = Self.files
     limits.bytesPerFile = Self.bytesPerFile
     let log = OutputLog(directory: directory, limits: limits)
     defer { log.close() }
-    let entries = periods.sorted(on: \.key).map { Self.text(of: $1, named: $0, at: time) }
-    log.append([Array((entries + [Self.end]).joined(separator: " ").utf8)], at: time)
+    log.append([Array(line.utf8)], at: time)
+  }
+
+  private static func line(of periods: [String: UsagePeriod], at time: Timestamp) -> String {
+    (periods.sorted(on: \.key).map { text(of: $1, named: $0, at: time) } + [end]).joined(separator: " ")
   }
 
   /// Passes each recorded period to `take`, oldest first.
@@ -52,9 +92,7 @@ struct UsageLog: Sendable {
   }
 
   private static func period(_ entry: ArraySlice<UInt8>, at time: Timestamp) -> UsagePeriod? {
-    let texts = entry.split(separator: UInt8(ascii: ","), omittingEmptySubsequences: false).dropFirst()
-    let numbers = texts.compactMap { Int64(String(decoding: $0, as: UTF8.self)) }
-    guard numbers.count == texts.count, numbers.count > fields,
+    guard let numbers = numbers(in: entry.drop { $0 != UInt8(ascii: ",") }), numbers.count > fields,
       numbers.prefix(4).allSatisfy({ Int32(exactly: $0) != nil })
     else { return nil }
     let times = numbers.prefix(4).map { Timestamp(seconds: time.seconds - $0) }
@@ -70,5 +108,24 @@ struct UsageLog: Sendable {
     period.diskWrittenBytes = numbers[13]
     period.diskFreeBytes = numbers[14] < 0 ? nil : numbers[14]
     return period
+  }
+
+  /// Parses integers that each follow a comma. It makes no strings, because a month has millions of numbers.
+  private static func numbers(in text: ArraySlice<UInt8>) -> [Int64]? {
+    var numbers: [Int64] = []
+    numbers.reserveCapacity(fields + 1)
+    var sign: Int64 = 1
+    for byte in text {
+      switch byte {
+      case UInt8(ascii: ","):
+        numbers.append(0)
+        sign = 1
+      case UInt8(ascii: "-"): sign = -1
+      case UInt8(ascii: "0")...UInt8(ascii: "9"):
+        numbers[numbers.count - 1] = numbers[numbers.count - 1] &* 10 &+ sign * Int64(byte - UInt8(ascii: "0"))
+      default: return nil
+      }
+    }
+    return numbers
   }
 }

@@ -22,6 +22,11 @@ package final class UsageRecorder: Sendable {
     self.now = now
   }
 
+  /// The time since the last sample, if the recorder in this directory did not stop in order.
+  package static func outage(in directory: String, now: Timestamp) -> Duration? {
+    UsageLog(directory: directory).lastSampleTime.map { max(now - $0, .zero) }
+  }
+
   /// The latest forecast for `NodeFaults.daysUntilFull`.
   package var daysUntilFull: Int {
     forecast.withLockedValue { days in UsageSums.diskNames.compactMap { days[$0] } }.filter { $0 > 0 }.min() ?? 0
@@ -35,7 +40,12 @@ package final class UsageRecorder: Sendable {
     let clock = ContinuousClock()
     var sampledAt = clock.now
     var forecastAt: ContinuousClock.Instant?
-    defer { save() }
+    var killedAt: [TaskID: Timestamp] = [:]
+    await log?.recoverOpenPeriod()
+    defer {
+      save()
+      log?.close()
+    }
     // Wait until the agent has found its containers at startup. Otherwise the next sample would count them all as new.
     while await !node.agent.hasRecovered { try await clock.sleep(for: .seconds(1)) }
     while true {
@@ -46,10 +56,14 @@ package final class UsageRecorder: Sendable {
           warnings.send(.memoryKills(row.memoryKills, container: owner.container), to: owner.task)
         }
       }
+      let killed = await node.agent.latestTasks.filter { $0.status.lastExit?.cause == .outOfMemory }
+      let kills = killed.filter { killedAt[$0.id] != $0.status.lastExit?.at }
+        .map { ($0.serviceName, $0.spec.limits.memoryBytes) }
+      killedAt = killed.indexed(by: \.id).compactMapValues(\.status.lastExit?.at)
       if log != nil {
         add(
-          sample, after: elapsed, disks: await node.directories(), others: await node.disks().disks.filter { !$0.isOwn }
-        )
+          sample, after: elapsed, kills: Dictionary(kills, uniquingKeysWith: max), disks: await node.directories(),
+          others: await node.disks().disks.filter { !$0.isOwn })
       }
       if forecastAt.map({ clock.now - $0 > Self.forecastInterval }) ?? true {
         forecastAt = clock.now
@@ -66,7 +80,9 @@ package final class UsageRecorder: Sendable {
     var steps: [String: [Int64: UsagePeriod]] = [:]
     func take(_ name: String, _ period: UsagePeriod) {
       guard period.to >= query.since, !UsageSums.isDisk(name) else { return }
-      steps[name, default: [:]].merge([query.step(of: period): period]) { $0.followed(by: $1) }
+      let step = query.step(of: period)
+      let sum = steps[name]?[step]?.followed(by: period) ?? period
+      steps[name, default: [:]][step] = sum
     }
     try await log.read(LogQuery(since: query.since), of: query.services, take)
     for (name, period) in sums.withLockedValue(\.periods) where query.services.isEmpty || query.services.contains(name)
@@ -79,7 +95,9 @@ package final class UsageRecorder: Sendable {
     }
   }
 
-  private func add(_ sample: [ResourceUsage], after elapsed: Duration, disks: [String], others: [WatchedDisk]) {
+  private func add(
+    _ sample: [ResourceUsage], after elapsed: Duration, kills: [String: Int64], disks: [String], others: [WatchedDisk]
+  ) {
     let now = now()
     let free = disks.map { Int64(clamping: (DiskSpace(of: $0) ?? DiskSpace(of: disks[0]))?.freeBytes ?? 0) }
     // Leave out the temporary services of restore drills, which get new names each time.
@@ -87,15 +105,21 @@ package final class UsageRecorder: Sendable {
     // Start a new period at each multiple of `UsageQuery.resolution`, so no period spans a boundary or a clock jump.
     let step = (now + (.zero - elapsed)).seconds / UsageQuery.resolution.components.seconds
     let begun = sums.withLockedValue { $0.periods[""]?.from }
-    if begun.map({ $0.seconds / UsageQuery.resolution.components.seconds != step }) == true { save() }
+    let ended = begun.map { $0.seconds / UsageQuery.resolution.components.seconds != step } == true ? save() : [:]
     let otherDisks = Dictionary(
       others.map { ($0.historyName, Int64(clamping: $0.space.freeBytes)) }, uniquingKeysWith: min)
-    sums.withLockedValue { $0.add(rows, at: now, after: elapsed, freeBytes: free, otherDisks: otherDisks) }
+    sums.withLockedValue {
+      $0.add(rows, at: now, after: elapsed, freeBytes: free, otherDisks: otherDisks, kills: kills)
+    }
+    // The period that has just ended may not have reached the disk yet.
+    log?.keep(open: [ended, sums.withLockedValue(\.periods)])
   }
 
-  private func save() {
+  @discardableResult
+  private func save() -> [String: UsagePeriod] {
     let periods = sums.withLockedValue { $0.take() }
     log?.append(periods, at: periods[""]?.to ?? now())
+    return periods
   }
 
   func updateForecast() async {

@@ -17,9 +17,10 @@ struct UsageSums {
   ///   - elapsed: the time since the last sample, by a monotonic clock.
   ///   - freeBytes: the free space on each of the node's own disks.
   ///   - otherDisks: the free space on the disks that only services write to, by `WatchedDisk.historyName`.
+  ///   - kills: the memory limits of the services that have lost a container for memory since the last sample.
   mutating func add(
     _ sample: [ResourceUsage], at now: Timestamp, after elapsed: Duration, freeBytes: [Int64],
-    otherDisks: [String: Int64] = [:]
+    otherDisks: [String: Int64] = [:], kills: [String: Int64] = [:]
   ) {
     let rows = sample.indexed { $0.owner?.container ?? "" }
     // The first sample gives no period, because its counters cover an unknown length of time.
@@ -30,6 +31,11 @@ struct UsageSums {
       var part = Self.period(from: before[id] ?? ResourceUsage(), to: row, at: now, after: elapsed)
       if row.owner == nil { part.diskFreeBytes = freeBytes.min() }
       parts.merge([row.owner?.service ?? "": part]) { $0.beside($1) }
+    }
+    for (service, limit) in kills {
+      var part = parts[service] ?? Self.period(from: ResourceUsage(), to: ResourceUsage(), at: now, after: elapsed)
+      part.memoryPeak.value = max(part.memoryPeak.value, Double(limit))
+      parts[service] = part
     }
     for (name, bytes) in otherDisks.merging(zip(Self.diskNames, freeBytes), uniquingKeysWith: min) {
       var disk = Self.period(from: ResourceUsage(), to: ResourceUsage(), at: now, after: elapsed)
@@ -53,7 +59,8 @@ struct UsageSums {
     period.cpuPeak.value = period.cpuPercent
     period.throttledPercent = min(rise(\.throttledSeconds) / seconds * 100, 100)
     period.memoryBytes = Double(max(new.memoryBytes - new.cacheBytes, 0))
-    period.memoryPeak.value = period.memoryBytes
+    // A kill shows that the limit was reached, even if no sample saw it.
+    period.memoryPeak.value = max(period.memoryBytes, rise(\.memoryKills) > 0 ? Double(new.memoryLimitBytes) : 0)
     period.networkReceivedBytes = rise(\.networkReceivedBytes)
     period.networkSentBytes = rise(\.networkSentBytes)
     period.diskReadBytes = rise(\.diskReadBytes)

@@ -10,6 +10,7 @@ extension RandomModel {
     value.lastUsedAt = optional { $0.time() }
     value.revokedAt = optional { $0.time() }
     value.isBrowser = bool()
+    value.client = text()
     value.unknown = unknown()
     return value
   }
@@ -19,6 +20,7 @@ extension RandomModel {
     value.host = text()
     value.listen = HostPort(host: pick(["", "::1", "10.0.0.1"]), port: int(1...65535))
     value.proxyURL = text()
+    value.linksByAddress = bool()
     value.invitations = list { $0.invitation() }
     value.unknown = unknown()
     return value
@@ -27,6 +29,7 @@ extension RandomModel {
   private mutating func invitation() -> Invitation {
     var value = Invitation(name: text(), role: pick(IssuedContext.Role.allCases))
     value.codeHash = text()
+    value.validity = optional { $0.duration() }
     value.stacks = texts()
     value.issuer = text()
     value.issuerSerial = optional { "0" + $0.text() }

@@ -5,7 +5,7 @@ extension RandomModel {
   mutating func statusUpdate() -> TaskStatusUpdate { TaskStatusUpdate(taskID: TaskID(text()), status: status()) }
   mutating func registryLogin() -> RegistryLogin { RegistryLogin(username: text(), password: text()) }
   mutating func logQuery() -> LogQuery {
-    LogQuery(follow: bool(), tail: pick([nil, 0, 9]), since: pick([nil, time()]))
+    LogQuery(follow: bool(), tail: pick([nil, 0, 9]), since: pick([nil, time()]), until: pick([nil, time()]))
   }
   mutating func logLine() -> LogLine { LogLine(at: time(), stream: pick([.stdout, .stderr]), bytes: bytes()) }
 
@@ -49,6 +49,7 @@ extension RandomModel {
     value.at = time()
     value.cpuSeconds = pick([0, 0.25, 1e9])
     value.memoryBytes = Int64(count())
+    value.cacheBytes = Int64(count())
     value.memoryLimitBytes = Int64(count())
     value.networkReceivedBytes = Int64(count())
     value.networkSentBytes = Int64(count())

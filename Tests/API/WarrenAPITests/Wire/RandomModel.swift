@@ -93,6 +93,7 @@ extension RandomModel {
     description.dataDirectory = text()
     description.devices = optional { $0.devices() }
     description.bootID = text()
+    description.outage = optional { $0.duration() }
     description.ownPorts = list { model in
       var own = OwnPort(model.pick(OwnPort.Use.allCases), port: model.port(), secondPort: model.port())
       own.isYielded = model.bool()

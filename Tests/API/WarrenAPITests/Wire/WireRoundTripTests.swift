@@ -55,7 +55,7 @@ struct WireRoundTripTests {
     "Node.clock_problem", "Node.network_problem", "Service.tally", "Service.waiting_for", "Secret.services",
     "Network.services", "Network.range", "Volume.services", "Volume.size_bytes", "Volume.unknown", "Volume.missing",
     "Usage.name", "Usage.cpu_percent", "Usage.tasks", "Image.recorded_at", "Image.is_local", "Stack.data_places",
-    "Volume.last_backup_at", "Service.image_check", "Volume.standby_status",
+    "Volume.last_backup_at", "Service.image_check", "Service.state", "Volume.standby_status",
     "Operation.progress", "Operation.done_bytes", "Operation.total_bytes", "StackDeploy.failed",
     "StackDeploy.changed_keys",
     "Volume.deleted_at", "Volume.empty", "Image.defaults", "Image.platform",

@@ -137,15 +137,4 @@ import WarrenProto
     let messages = SyncMessages(answer, for: try copy([".:/code"]), files: [:], isDryRun: false)
     #expect(messages.warnings.first?.hasPrefix(".: some local changes were not sent") == true)
   }
-
-  @Test func `A stack rollback notes that copied local files are not rolled back`() throws {
-    let specs = try plan([[".:/code"]]).preview.services.map(\.spec)
-    var volume = Warren_V1_Volume()
-    volume.name = "top"
-    #expect(try StackRollback.notes(onCopiesAmong: [volume], mountedBy: specs).isEmpty)
-    volume.origin.path = "."
-    let notes = try StackRollback.notes(onCopiesAmong: [volume], mountedBy: specs)
-    #expect(notes.count == 1 && notes[0].contains("from . (volume top) are not rolled back"))
-    #expect(try StackRollback.notes(onCopiesAmong: [volume], mountedBy: []).isEmpty)
-  }
 }

@@ -30,7 +30,7 @@ extension NetworkFixture {
     let key = P256.Signing.PrivateKey()
     let request = try CertificateRequest(der: try CertificateRequest.make(for: "browser", key: key))
     let issued = try await store.update {
-      try Invitations.accept(code: code, request: request, sealer: sealer, now: clock.now, in: &$0)
+      try Invitations.accept(code: code, request: request, client: "", sealer: sealer, now: clock.now, in: &$0)
     }
     return try NodeCredentials(chain: issued.chain, key: key, trust: issued.trust)
   }

@@ -74,6 +74,36 @@ import Testing
     #expect(read == [periods["web"], periods["web"]])
   }
 
+  @Test mutating func aKillForMemoryMakesTheLimitThePeak() {
+    var killed = row("a", cpu: 0, memory: 10)
+    killed.memoryLimitBytes = 100
+    sample(killed)
+    killed.memoryKills = 1
+    sample(killed)
+    #expect(sums.take()["web"]?.memoryPeak.value == 100)
+    sample(killed)
+    #expect(sums.take()["web"]?.memoryPeak.value == 10)
+    sums.add([], at: now, after: .seconds(30), freeBytes: [], kills: ["web": 100])
+    #expect(sums.take()["web"]?.memoryPeak.value == 100)
+  }
+
+  @Test mutating func afterAPowerCutTheOpenPeriodIsInTheLogOnce() async throws {
+    let directory = NSTemporaryDirectory() + UUID().uuidString
+    defer { try? FileManager.default.removeItem(atPath: directory) }
+    let log = UsageLog(directory: directory)
+    for _ in 0..<2 { sample(ResourceUsage()) }
+    let ended = sums.take()
+    log.append(ended, at: now)
+    sample(ResourceUsage())
+    log.keep(open: [ended, sums.periods])
+    for _ in 0..<2 { await log.recoverOpenPeriod() }
+    var read: [UsagePeriod?] = []
+    try await log.read(LogQuery(), of: []) { read.append($1) }
+    #expect(read == [ended[""], sums.periods[""]] && log.lastSampleTime != nil)
+    log.close()
+    #expect(log.lastSampleTime == nil)
+  }
+
   /// - Parameter free: returns the free gigabytes at a given number of hours after the start.
   private func forecast(wasWarning: Bool = false, hours: Int = 12, _ free: (Double) -> Double) -> Int {
     let periods = (0...hours * 12).map { step in

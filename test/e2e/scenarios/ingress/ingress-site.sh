@@ -25,6 +25,8 @@ done
 check "status has no complaint about them" eventually 30 api status
 get() { on "$1" curl -gsS --noproxy '*' -m 10 "${@:2}"; }
 check "a name is served over plain HTTP" says '10.250.0.12 /a' get laptop -H 'Host: plain.lan' http://h1/a
+check "the dashboard gets a name" api dashboard enable --host warren.lan
+check "which leads to its port" eventually 30 says https://warren.lan:24780/ fetch laptop h1 warren.lan / -w '%{redirect_url}'
 speaks_http2() { fetch laptop h1 rpc.lan /call || true && says '/call HTTP/2.0' api service logs rpc; }
 check "gRPC reaches its service over HTTP/2" eventually 30 speaks_http2
 

@@ -43,7 +43,10 @@ check "with backups" api backup add disk "$FLEET/repository" --password-file "$l
 browser_up h1
 sees() { eventually 60 page_has "$@"; }
 # confirms BUTTON
-confirms() { eventually 30 click "button[aria-label='$1']" && click 'dialog .primary'; }
+confirms() {
+  evaluate 'document.querySelector("dialog").close()' >/dev/null
+  eventually 30 click "button[aria-label='$1']" && click 'dialog .primary'
+}
 fits() { equal "$(evaluate document.documentElement.scrollWidth)" "$1"; }
 # logs_in NAME OPTIONS...
 logs_in() { visit "$(api access invite "$@" -q)" && eventually 30 click '.login button' && sees '#connection' "$1"; }
@@ -74,6 +77,8 @@ for size in '390 844 dark phone' '1280 900 light desktop'; do
   check "and has no button for administrators" lacks 'Back up\|Silence' page_text button
   screenshot "crash-$user"
   check "the stack is rolled back" confirms 'Roll back shop'
+  check "which shows its outcome" sees 'dialog .good' Done
+  evaluate 'document.querySelector("dialog").close()' >/dev/null
   check "and serves again" eventually 60 says good on h1 curl -fsS -m 3 http://h1:8081/
   check "the audit log names the user" says 'stack rollback' api audit --by "$user"
   visit 'https://h1:8443/#/stack-logs/shop'
@@ -106,6 +111,7 @@ check "and does not answer" eventually 60 gets_no_answer on h1 curl -fsS -m 3 ht
 check "it starts" confirms 'Start blog'
 check "and answers" eventually 60 says good on h1 curl -fsS -m 3 http://h1:8082/
 visit 'https://h1:8443/#/stack-logs/shop'
+evaluate 'document.querySelector("dialog").close()' >/dev/null
 eventually 30 press input 'SUCH COLUMN\uE007'
 check "a search finds the lines of replaced tasks" sees .log 'no such column'
 visit 'https://h1:8443/#/service/shop_web'

@@ -19,7 +19,7 @@ check "so nobody can be invited" refuses 1 'warren dashboard enable' api access 
 check "a port that is taken is refused" refuses 1 'another program listens there' api dashboard enable --listen 8080
 check "and so is the local dashboard's option" refuses 2 'use --listen' api dashboard enable --port 9443
 
-check "it is enabled" says 'Dashboard enabled: https://' api dashboard enable
+check "it is enabled" says 'Dashboard enabled: https://10.250.0.11:24780/' api dashboard enable
 link=$(grep '#/login/' <<<"$last_output")
 # serves_named_certificate: it is the one whose fingerprint the last command printed.
 serves_named_certificate() {
@@ -33,6 +33,8 @@ check "a feed does" refuses 22 'not logged in' page feeds/cluster ''
 admin=$(log_in "$link")
 check "the first link logs in" feed_has "$admin" cluster '"name":"admin"'
 check "once" refuses 22 'was used' log_in "$link"
+check "the audit log has the login" says 'unknown browser, ' api audit --by admin
+check "and the second try" says 'the link was used' api audit
 check "the browser is a context" says 'admin/browser' api access list
 check "enabling it again prints no new link" lacks '#/login/' api dashboard enable
 
@@ -49,12 +51,18 @@ check "under its own name" says 'service start' api audit --by admin
 check "the timeline has both" feed_has "$admin" 'stack?name=shop' '"action":"started"'
 check "the overview has the disk" feed_has "$admin" overview '"freeBytes"'
 
-ann=$(log_in "$(api access invite ann --role viewer -q)")
+check "and the node a history" feed_has "$admin" 'node-history-1?name=h1' '"shares"'
+check "a log has pages" feed_has "$admin" 'stack-logs?name=shop&count=1' '{"edge":"2'
+
+link_of_ann=$(api access invite ann --role viewer --validity 2h -q)
+check "an open invitation is listed" equal "$(api access list --invitations -o json | jq -c 'map([.name, .validity, .codeHash])')" \
+  '[["ann","7200s",null]]'
+ann=$(log_in "$link_of_ann")
 check "a viewer cannot act" refuses 22 'ann has the role viewer' acts "$ann" stop-stack shop
 check "the daemon is killed" ends KILL h1
 check "and its dashboard ends too" eventually 10 finds_nothing dashboard_pid h1
 check "it starts again" starts h1 start
-check "and the login still works" eventually 30 feed_has "$ann" 'stack-logs?name=shop&search=TICK' 'event: log'
+check "and the login still works" eventually 30 feed_has "$ann" 'stack-logs?name=shop&search=TICK' '"line":'
 page 'feeds/stack-logs?name=shop' "$ann" >"$log/stream" 2>&1 &
 stream=$!
 check "a log stream is open" eventually 30 grep -q 'event: log$' "$log/stream"

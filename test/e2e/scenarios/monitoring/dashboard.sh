@@ -31,7 +31,8 @@ sees() { eventually 40 page_has "$@"; }
 # confirms BUTTON [KEYS]
 confirms() {
   eventually 20 click "button[aria-label='$1']" && { [ $# = 1 ] || { evaluate 'document.querySelector("dialog input").value = ""' && press 'dialog input' "$2"; }; } &&
-    press 'dialog .primary' '\uE007' && sees '#toast' "$1: accepted"
+    press 'dialog .primary' '\uE007' && sees 'dialog .notice' Done &&
+    evaluate 'document.querySelector("dialog").close()' >/dev/null
 }
 check "an empty cluster says how to deploy" sees main 'warren stack deploy'
 check "the quorum is shown" sees .managers '3 of 3 voters'
@@ -89,9 +90,9 @@ check "nothing of it became an element" equal "$(evaluate 'document.querySelecto
 press 'input' script
 check "the filter hides other lines" eventually 10 lacks checkpoint page_text .log
 check "a stack has charts" view stack/shop .chart MiB
-evaluate 'document.querySelectorAll(".ranges button")[1].click()' >/dev/null
-check "also of a day" sees main 'Memory without cache'
 check "with its deploy marked" sees .chart 'shop deployed'
+evaluate 'document.querySelector(".ranges button").click()' >/dev/null
+check "also live ones" eventually 20 lacks Network page_text .chart
 check "the mesh has a relayed path" view network .mesh 'via h'
 screen 1280 800 dark
 check "services" view services table shop_agent
@@ -128,6 +129,6 @@ serves reader --read-only >/dev/null
 url=$(cat "$log/reader.url")
 visit "$url"
 check "a page opened now has that state too" sees .tile shop_web.1
-check "--read-only has no buttons" equal "$(evaluate 'document.querySelectorAll("button").length')" 0
+check "--read-only has no buttons" equal "$(evaluate 'document.querySelectorAll("button:not([aria-pressed])").length')" 0
 starts "$leader" start
 check "the page is live again with the quorum" sees '#connection' live

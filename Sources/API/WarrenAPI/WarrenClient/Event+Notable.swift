@@ -1,13 +1,15 @@
 import ClusterModel
-import WarrenProto
+package import WarrenProto
 
 extension Warren_V1_Event {
+  package static let notableTaskActions = ["crashed", "memory-kill", "unhealthy", "failed", "rejected", "warning"]
+
   /// Whether the event is important enough for a stack's timeline. Routine events, such as a task starting, are not.
-  var isNotable: Bool {
+  package var isNotable: Bool {
     // Hide events of the temporary stacks used to test restores and updates. Those tests report their own results.
     if [id, name, stack].contains(where: Self.namesDrill) { return false }
     return switch kind {
-    case .task: ["crashed", "memory-kill", "unhealthy", "failed", "rejected", "warning"].contains(action)
+    case .task: Self.notableTaskActions.contains(action)
     case .volume: ["frozen", "moved", "left-behind"].contains(action)
     case .service: !["created", "deleting"].contains(action)
     case .stack, .node, .operation, .cluster: true
@@ -23,7 +25,7 @@ extension Warren_V1_Event {
   }
 
   /// Whether the overview page shows the event. A stack's deploy appears once, not once for each changed service.
-  var isHeadline: Bool {
+  package var isHeadline: Bool {
     let isPartOfDeploy = kind == .service && !stack.isEmpty && !["stopped", "started", "restarted"].contains(action)
     return isNotable && kind != .volume && !isPartOfDeploy
   }

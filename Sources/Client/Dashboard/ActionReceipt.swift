@@ -1,0 +1,23 @@
+package import WarrenProto
+
+/// The result of an action that the managers have accepted.
+package struct ActionReceipt: Sendable {
+  package enum Work: Sendable {
+    /// The managers are bringing these services to their new state.
+    case convergence([Warren_V1_Service])
+    case operation(Warren_V1_Operation)
+    /// These two have not begun, because the dashboard's process has to drive them. An empty name means all stacks.
+    case backup(stack: String), updates(stacks: [String])
+
+    var hasBegun: Bool {
+      switch self {
+      case .convergence, .operation: true
+      case .backup, .updates: false
+      }
+    }
+  }
+
+  /// What the equivalent command would print beside its result.
+  var notes: [String] = []
+  var work: Work?
+}

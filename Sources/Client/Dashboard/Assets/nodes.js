@@ -1,0 +1,96 @@
+// One node: its charts, what took its resources, and what happened to it.
+import { button } from './actions.js';
+import { nodeCharts } from './charts.js';
+import { h } from './dom.js';
+import { timeline } from './lists.js';
+import { problems } from './problems.js';
+import { nodeStatus, state, word } from './state.js';
+import { badge, bytes, empty, heading, link, momentPath, percent, plural, section, table } from './widgets.js';
+
+const coresOf = (node) => Number(node.description?.resources?.nanoCpus ?? 1e9) / 1e9;
+
+const meter = (name, value, max, text) =>
+  h(
+    'div.meter',
+    null,
+    h('span', null, name),
+    h('progress', { value: value ?? 0, max: max || 1, 'aria-label': name }),
+    h('span', null, text),
+  );
+
+/** The present use of a node's CPU, memory and disks. In brief, it has only the fullest disk. */
+export function meters(node, { isBrief = false } = {}) {
+  const usage = state.nodeUsage.get(node.id);
+  const busy = usage?.cpuPercent === undefined ? undefined : Math.min(100, usage.cpuPercent / coresOf(node));
+  const { disks = [] } = state.view.disks?.find((report) => report.nodeId === node.id) ?? {};
+  const freeShare = ({ freeBytes = 0, totalBytes }) => freeBytes / totalBytes;
+  const fullest = disks.toSorted((one, other) => freeShare(one) - freeShare(other)).slice(0, 1);
+  const of = (total) => (isBrief ? '' : ` of ${bytes(total)}`);
+  const memory = usage ? `${bytes(usage.memoryBytes)}${of(usage.memoryLimitBytes)}` : '–';
+  return [
+    meter('CPU', busy, 100, percent(busy)),
+    meter('Memory', usage?.memoryBytes, usage?.memoryLimitBytes, memory),
+    (isBrief ? fullest : disks).map(({ directory, totalBytes, freeBytes = 0 }) =>
+      h(
+        'div.disk',
+        null,
+        meter('Disk', totalBytes - freeBytes, totalBytes, `${bytes(freeBytes)} free${of(totalBytes)}`),
+        !isBrief && h('small', null, directory),
+      ),
+    ),
+  ];
+}
+
+export function nodeFacts(node) {
+  const parts = [node.roles.map(word).join(' and '), plural(coresOf(node), 'core'), node.description?.architecture];
+  return h('small', null, parts.filter(Boolean).join(' · '));
+}
+
+export function nodeButtons({ id, roles, availability }) {
+  if (!roles.map(word).includes('worker')) return null;
+  const isDrained = word(availability) === 'drain';
+  return h('div.buttons', null, isDrained ? button('activate', id) : state.nodes.length > 1 && button('drain', id));
+}
+
+/** The stacks that ran on the node, the one with the most memory first. Each peak links to its moment. */
+function shares(node, all) {
+  const sum = (...values) => bytes(values.reduce((total, value) => total + Number(value ?? 0), 0));
+  const memory = ({ total }) => Number(total.memoryPeakBytes ?? 0);
+  const rows = all
+    .toSorted((one, other) => memory(other) - memory(one))
+    .map(({ name, isStack, total }) => {
+      const kind = isStack ? 'stack' : 'service';
+      const peak = (text, time) => h('a', { href: momentPath(kind, name, Date.parse(time)) }, text);
+      const cpu = (value = 0) => percent(value / coresOf(node));
+      return [
+        link(kind, name),
+        [`${cpu(total.cpuPercent)}, peak `, peak(cpu(total.cpuPeakPercent), total.cpuPeakAt)],
+        [`${bytes(total.memoryBytes)}, peak `, peak(bytes(total.memoryPeakBytes), total.memoryPeakAt)],
+        sum(total.networkReceivedBytes, total.networkSentBytes),
+        sum(total.diskReadBytes, total.diskWrittenBytes),
+      ];
+    });
+  return section('Used by', table(['Stack', 'CPU', 'Memory', 'Network', 'Disk traffic'], rows));
+}
+
+export function node(id) {
+  const found = state.nodes.find((other) => other.id === id);
+  if (!found) return [heading(id), empty('There is no such node.', 'warren node list')];
+  const conditions = (state.status?.conditions ?? []).filter(
+    ({ subject }) => subject.kind === 'node' && subject.name === id,
+  );
+  const isWorker = found.roles.map(word).includes('worker');
+  const used = state.view.history?.shares ?? [];
+  return [
+    heading(id, badge(nodeStatus(found)), nodeFacts(found), nodeButtons(found)),
+    h('div', null, conditions.length > 0 && problems(conditions)),
+    isWorker
+      ? [
+          h('div.card.node', null, meters(found)),
+          nodeCharts(found),
+          h('div', null, used.length > 0 && shares(found, used)),
+        ]
+      : empty('It runs no tasks, and so records no usage.'),
+    section('Timeline', timeline(30)),
+  ];
+}

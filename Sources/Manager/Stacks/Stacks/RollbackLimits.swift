@@ -1,0 +1,36 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+
+/// Says which files a rollback does not revert. With a mount such as `.:/code`, the old image runs the new code.
+package enum RollbackLimits {
+  package static func findings(ofStack name: String, in view: StoreView) -> [Finding] {
+    let specs = view.services(ofStack: name).filter { !$0.deleting }.map(\.spec)
+    let checkout = view.stack(name).flatMap { StackSources.follower(of: $0, in: view) }?.checkout
+    return uploads(among: view.volumes, mountedBy: specs) + (checkout.map { mounts(in: $0, of: specs, view) } ?? [])
+  }
+
+  package static func uploads(among volumes: some Sequence<ClusterVolume>, mountedBy specs: [ServiceSpec]) -> [Finding]
+  {
+    let mounted = Set(specs.flatMap(\.task.namedVolumes).map(\.source))
+    return volumes.filter { !$0.isPath && mounted.contains($0.name) }.compactMap { volume in
+      guard let path = volume.origin?.path, !path.isEmpty else { return nil }
+      let text =
+        "files that deploys sent from \(path) (volume \(volume.name)) are not rolled back; "
+        + "to send the earlier ones, deploy from a checkout that has them"
+      return Finding(.dataKept, ObjectName(.volume, volume.name), text: text)
+    }
+  }
+
+  private static func mounts(in checkout: String, of specs: [ServiceSpec], _ view: StoreView) -> [Finding] {
+    let users = specs.filter { spec in
+      spec.task.container.mounts.contains { mount in
+        let path = mount.kind == .bind ? mount.source : view.volume(named: mount.source)?.hostPath
+        return path?.isWithin(checkout) == true
+      }
+    }
+    guard let first = users.first else { return [] }
+    let text = "mounted files that git tracks are not rolled back; to get an earlier one, revert its commit"
+    return [Finding(.dataKept, ObjectName(.service, first.name), text: text)]
+  }
+}
