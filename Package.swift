@@ -358,7 +358,7 @@ let package = Package(
     library(
       "Client/Following",
       [
-        "ChildProcess", "ClientKit", "CLinux", "ClusterModel", "CommandKit", "Deploying", "Manifests", "ProgramSupport",
+        "ChildProcess", "ClientKit", "ClusterModel", "CommandKit", "Deploying", "Manifests", "ProgramSupport",
         "WarrenAPI", "WarrenProto", .grpc, .protobuf,
       ],
       small),

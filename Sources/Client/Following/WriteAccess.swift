@@ -1,4 +1,3 @@
-import CLinux
 import ClusterModel
 import Foundation
 import ProgramSupport
@@ -48,7 +47,10 @@ struct WriteAccess {
     if status.st_mode & S_IWOTH != 0 { return "every user \(remedy)" }
     guard status.st_mode & S_IWGRP != 0 else { return nil }
     // With an access control list, the group's bits are the most that its entries grant: acl(5).
-    if getxattr(path, "system.posix_acl_access", nil, 0) > 0 { return "the users of an access control list \(remedy)" }
+    let extended = try? FileManager.default.attributesOfItem(atPath: path.realPath)[.init("NSFileExtendedAttributes")]
+    if (extended as? [String: Data])?["system.posix_acl_access"] != nil {
+      return "the users of an access control list \(remedy)"
+    }
     // Ubuntu makes files writable for a group that has only their owner.
     let other = Account.members(ofGroup: status.st_gid).first { $0 != owner.name && $0 != "root" }
     return other.map { "user \($0) \(remedy)" }

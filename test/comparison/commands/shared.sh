@@ -44,7 +44,7 @@ observe() { witnesses observe "${DOCKER[@]}"; }
 signal() { witnesses signal "$@"; }
 
 # has_ended_or_runs PID WHO...
-has_ended_or_runs() { ! kill -0 "$1" 2>/dev/null || witnesses run "${@:2}"; }
+has_ended_or_runs() { if kill -0 "$1" 2>/dev/null; then witnesses run "${@:2}"; fi; }
 
 # in_terminal WHO ARGUMENT...: runs that docker command as in another terminal, until WHO runs or the command has ended.
 in_terminal() {

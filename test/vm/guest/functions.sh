@@ -78,6 +78,7 @@ timer_needs_administrator() {
 runs_followed_version() { equal "$(warren service exec followed_web -- printenv V </dev/null)" "$1"; }
 timer_deploys_push() {
   push_version 2
+  # shellcheck disable=SC2016 # the wrapper's shell expands it
   warren stack follow '/home/owner/my apps' --enable --every 1m --wrap 'env "A=100%" "B=$HOME"'
   eventually runs_followed_version 2
   eventually says 'Stack deployed: followed' journalctl -u 'warren-follow@*' -o cat

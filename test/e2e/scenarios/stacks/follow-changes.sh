@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2016,SC2154
+# shellcheck shell=bash disable=SC2016,SC2119,SC2120,SC2154
 # suite: test-all
 # Three stacks follow a remote through good and bad pushes, outages, kills and their owner's hand.
 use git-remote
