@@ -229,7 +229,7 @@ private struct Site: Sendable {
   @Test func aDashboardEventStreamClosesWhenItsLoginExpires() async throws {
     try await Site.run { site in
       let token = try await site.logIn(.admin, "ann")
-      let end = NetworkFixture.start + Invitations.loginValidity
+      let end = NetworkFixture.start + NetworkFixture.loginValidity
       site.fixture.clock.now = end + .seconds(-1)
       let answer = try await site.ask(.get, "/feeds/logs?name=shop_web", with: token) { _ in
         site.fixture.clock.now = end + .seconds(60)

@@ -6,18 +6,17 @@ import Testing
 @testable import ManagerTestKit
 
 @Suite struct LoginConditionTests {
-  private static let day = 86_400
   private var site: AlertSite
 
   init() throws {
     site = try AlertSite()
     try logIn("a", client: "Safari on iPhone, 10.0.0.2")
-    try site.pass(99 * Self.day)
+    try site.pass(350)
   }
 
   private mutating func logIn(_ serial: String, client: String) throws {
     var login = IssuedContext(
-      serial: serial, name: "ann", role: .viewer, expiresAt: site.cluster.now + .seconds(100 * Self.day))
+      serial: serial, name: "ann", role: .viewer, expiresAt: site.cluster.now + .seconds(400))
     login.isBrowser = true
     login.client = client
     try site.cluster.update { [login] in try $0.put(login) }

@@ -24,9 +24,8 @@ def main() -> None:
     for at in range(end - days * 86400, end + 1, 300):
         load = 1.2 + math.sin(at / 86400 * 2 * math.pi) + noise.random() * 0.6
         extra = 880 if at - 60 == peak_at else 0
-        entries = [
-            entry("", 8 * load, 1400 + 90 * load + extra / 5, 1420 + 90 * load + extra, 4e7 * load, 200 * 2**30 - at % 10**9)
-        ]
+        used, free = 700 + 90 * load, 80 * 2**30 + (end - at) * 20_000
+        entries = [entry("", 8 * load, used + extra / 5, used + 20 + extra, 4e7 * load, free)]
         for index, name in enumerate(services):
             memory = 12 + 7 * index + 3 * load
             burst = extra if index == 0 else 0

@@ -2,7 +2,7 @@
 import { button } from './actions.js';
 import { advice } from './advice.js';
 import { h } from './dom.js';
-import { word } from './state.js';
+import { groupBy, word } from './state.js';
 import { age, badge, link } from './widgets.js';
 
 const mostProblems = 12;
@@ -26,9 +26,17 @@ function problem(condition) {
     h('div.buttons', null, target && button('silence', target, silenced ? 0 : silenceHours)));
 }
 
+/** Each volume has its own condition and alert. Those of one backup with one error, such as a missing disk, share a row. */
+function rows(conditions) {
+  const cause = ({ id, kind, subject, detail }) => (subject.kind === 'backup' && detail ? JSON.stringify([kind, subject.name, detail]) : id);
+  return [...groupBy(conditions, cause).values()].map(([first, ...rest]) => (rest.length
+    ? { ...first, summary: `${first.summary}, and for ${rest.length} more`, stacks: [...new Set([first, ...rest].flatMap(({ stacks = [] }) => stacks))] } : first));
+}
+
 /** @param omitted the number of conditions that the manager has left out */
 export function problems(conditions, omitted = 0) {
-  const more = conditions.length + omitted - mostProblems;
+  const all = rows(conditions);
+  const more = all.length + omitted - mostProblems;
   return h('ul.card.problems', { 'aria-label': 'Problems' },
-    conditions.slice(0, mostProblems).map(problem), more > 0 && h('li', null, `and ${more} more`));
+    all.slice(0, mostProblems).map(problem), more > 0 && h('li', null, `and ${more} more`));
 }

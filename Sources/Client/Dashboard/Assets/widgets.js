@@ -46,7 +46,7 @@ export const facts = (pairs) => h('dl.card', null, pairs.map(([name, value]) => 
 export function table(columns, rows) {
   return h('div.card.table', null, h('table', null,
     h('thead', null, h('tr', null, columns.map((name) => h('th', { scope: 'col' }, name)))),
-    h('tbody', null, rows.map((cells) => h('tr', null, cells.map((cell, index) => h('td', { 'data-label': columns[index] }, h('div', null, cell))))))));
+    h('tbody', null, rows.map((cells) => h('tr', null, cells.map((cell, index) => h('td', { 'data-label': columns[index], class: cell === '–' && 'blank' }, h('div', null, cell))))))));
 }
 
 export const filter = (label) => h('input', {

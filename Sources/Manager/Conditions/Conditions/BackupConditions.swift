@@ -5,30 +5,15 @@ import Protection
 /// Reports backup problems, separately for each volume and destination, so that an old failure cannot hide a new one.
 enum BackupConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
-    inputs.view.backupDestinations.flatMap { destination -> [Condition] in
+    inputs.view.backupDestinations.flatMap { destination in
       let status = BackupStatus(of: destination, in: inputs.view, now: inputs.now)
       let name = destination.name
       let damage = status.check.damage.map { damaged($0, at: name, in: inputs.view) }
       // If the repository is known to be damaged, do not also report its failed checks and prunes.
       let entries = status.entries.filter { !$0.isUpkeep || damage == nil }
-      var conditions = [damage].compactMap(\.self) + status.drills.compactMap { drill($0, at: name) }
-      conditions += entries.filter(\.isUpkeep).map { failure(of: $0, at: name) }
-      conditions += fold(entries.filter { !$0.isUpkeep }.compactMap { backup($0, at: name) }, at: name)
-      return conditions + entries.flatMap { [emptied($0, at: name), freeze($0, at: destination)].compactMap(\.self) }
-    }
-  }
-
-  /// Lets the oldest of three or more failures with the same error stand for all of them, as when the destination's disk
-  /// is not mounted.
-  private static func fold(_ conditions: [Condition], at name: String) -> [Condition] {
-    Dictionary(grouping: conditions) { [$0.kind, $0.detail] }.values.flatMap { group in
-      var group = group.sorted { ($0.since, $0.id) < ($1.since, $1.id) }
-      guard group.count > 2, group[0].kind == "backup-failed", group.allSatisfy(\.sendsDetail) else { return group }
-      group[0].summary = "\(group.count) backups to \(name) have failed with the same error"
-      group[0].stacks = Set(group.flatMap(\.stacks)).sorted()
-      group[0].nodes = Set(group.flatMap(\.nodes)).sorted()
-      for index in group.indices.dropFirst() { group[index].isExplained = true }
-      return group
+      return [damage].compactMap(\.self) + status.drills.compactMap { drill($0, at: name) }
+        + entries.compactMap { $0.isUpkeep ? failure(of: $0, at: name) : backup($0, at: name) }
+        + entries.flatMap { [emptied($0, at: name), freeze($0, at: destination)].compactMap(\.self) }
     }
   }
 

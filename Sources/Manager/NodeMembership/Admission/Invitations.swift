@@ -8,7 +8,7 @@ import X509
 /// Creates invitations to the dashboard, and exchanges an invitation's code for a browser's login certificate.
 package enum Invitations {
   package static let lifetime = Duration.seconds(600)
-  package static let loginValidity = Duration.seconds(365 * 86_400)
+  private static let loginValidity = Duration.seconds(365 * 86_400)
   /// What 0.6.0 promised for its invitations.
   private static let earlierValidity = Duration.seconds(30 * 86_400)
   private static let mostOpen = 100

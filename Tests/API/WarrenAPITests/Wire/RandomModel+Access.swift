@@ -15,6 +15,14 @@ extension RandomModel {
     return value
   }
 
+  mutating func token() -> JoinToken {
+    var value = JoinToken(id: Identifier(text()), role: pick([.manager, .worker]), expiresAt: time())
+    value.meta = meta()
+    if bool() { value.rotatedAt = time() }
+    value.unknown = unknown()
+    return value
+  }
+
   mutating func dashboardSettings() -> DashboardSettings {
     var value = DashboardSettings(sealedKeys: Array(text().utf8))
     value.host = text()

@@ -385,14 +385,6 @@ extension RandomModel {
     return value
   }
 
-  mutating func token() -> JoinToken {
-    var value = JoinToken(id: Identifier(text()), role: pick([.manager, .worker]), expiresAt: time())
-    value.meta = meta()
-    if bool() { value.rotatedAt = time() }
-    value.unknown = unknown()
-    return value
-  }
-
   mutating func request() -> RequestRecord {
     var value = RequestRecord(id: Identifier(text()), method: text(), objectID: text())
     value.previousReplicas = optional { $0.count() }

@@ -91,7 +91,8 @@ import WarrenProto
   @Test func anAdministratorInABrowserCanMakeOnlyTheChangesThatTheDashboardOffers() {
     let methods = RPCPolicy.methods(for: .admin, isBrowser: true)
     let changes = [
-      "ChangeRollout", "ControlServices", "LogOut", "RollBackStack", "RunBackup", "SilenceAlerts", "StartUpdate",
+      "ChangeRollout", "ControlServices", "LogOut", "RollBackStack", "RunBackup", "SilenceAlerts", "StartRestore",
+      "StartUpdate",
       "UpdateNode",
     ]
     #expect(methods.filter { RPCPolicy.table[$0]?.action != nil } == changes)

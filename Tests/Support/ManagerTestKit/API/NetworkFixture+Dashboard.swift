@@ -6,6 +6,9 @@ import ManagerCore
 import NodeMembership
 
 extension NetworkFixture {
+  /// Shorter than the manager's own certificate, which nothing renews here.
+  static let loginValidity = Duration.seconds(30 * 86_400)
+
   var sealer: SecretSealer { SecretSealer { [keys] in keys } }
 
   /// Turns the dashboard on if it is off, and invites a user.
@@ -19,6 +22,7 @@ extension NetworkFixture {
       try DashboardRules.enable(settings, in: &transaction)
       var invitation = Invitation(name: name, role: role)
       invitation.stacks = stacks
+      invitation.validity = Self.loginValidity
       return try Invitations.add(invitation, sealer: sealer, now: clock.now, in: &transaction)
     }
     return String(link.split(separator: "/").last ?? "")

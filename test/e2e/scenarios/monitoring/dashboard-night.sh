@@ -166,6 +166,13 @@ for size in '390 844' '1360 900'; do
     done
   done
 done
+mv "$FLEET/repository"{,.away}
+api backup run >/dev/null 2>&1 || true
+visit "$site/"
+check "a missing backup disk" sees .problems 'more'
+check "is one row" is_true 'document.querySelectorAll(".problems:not(.gaps) li").length == 1'
+screenshot missing-disk
+mv "$FLEET/repository"{.away,}
 check "the browser logged no error" equal "$(webdriver /se/log '{type: "browser"}' | jq 'map(select(.source != "network"))')" '[]'
 
 echo "  -- a power cut"
