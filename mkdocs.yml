@@ -11,6 +11,7 @@ nav:
       - start/tutorial.md
       - start/from-docker.md
       - start/concepts.md
+      - start/guarantees.md
   - Guides:
       - guides/compose.md
       - guides/images.md
@@ -47,7 +48,7 @@ nav:
       - operations/troubleshooting.md
       - operations/ports.md
       - operations/upgrade.md
-      - operations/changes-since-020.md
+      - operations/join-by-hand.md
       - operations/new-address.md
       - operations/replace-authority.md
       - operations/lost-node.md
@@ -61,6 +62,7 @@ nav:
       - operations/performance.md
   - Reference:
       - reference/cli.md
+      - reference/api.md
       - reference/compose-commands.md
       - reference/compose.md
       - reference/x-warren.md

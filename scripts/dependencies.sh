@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # dependencies.sh PURPOSE...: installs what is missing for build, node, run, images, test, lint, biome, site,
-# buildah, browser, package, crun, lima, cross, vm, vm-arm64 or bench.
+# buildah, api, browser, package, crun, lima, cross, vm, vm-arm64 or bench.
 # The purpose conda only checks for micromamba, which Debian does not package.
 # Packages come from apt; the linters and Zensical go into environments under .build. Prints nothing when nothing is missing.
 set -euo pipefail
@@ -101,6 +101,11 @@ for purpose in "$@"; do
       ;;
     package)
       need lintian lintian
+      ;;
+    api)
+      need protoc protobuf-compiler
+      need_file /usr/lib/python3/dist-packages/grpc/__init__.py python3-grpcio
+      need_file /usr/lib/python3/dist-packages/google/protobuf/message.py python3-protobuf
       ;;
     browser)
       need chromium chromium

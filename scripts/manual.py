@@ -4,7 +4,8 @@
 import json
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from itertools import groupby
 from typing import Any
 
 Entry = dict[str, Any]
@@ -33,7 +34,8 @@ def commands(entry: Entry, path: str = "") -> Iterator[tuple[str, Entry]]:
     path = f"{path} {entry['commandName']}".strip()
     yield path, entry
     for child in entry.get("subcommands", []):
-        if child["commandName"] != "help" and child.get("shouldDisplay", True):
+        # Help leaves out the second ways to do a task, but the reference has them.
+        if child["commandName"] not in ("help", "dial-stdio"):
             yield from commands(child, path)
 
 
@@ -77,6 +79,13 @@ def man_page(root: Entry, version: str) -> Iterator[str]:
     yield ".SH SEE ALSO\n.BR containerd (8),\n.BR nft (8)"
 
 
+def index(paths: Iterable[str]) -> Iterator[str]:
+    """A list item for each first word, with a link to each of its commands."""
+    for noun, group in groupby(paths, key=lambda path: path.split()[1]):
+        links = [f"[{' '.join(path.split()[2:]) or noun}](#{path.replace(' ', '-')})" for path in group]
+        yield f"* **{noun}**: {', '.join(links)}"
+
+
 def markdown(root: Entry) -> Iterator[str]:
     def plain(text: str) -> str:
         return text.replace("<", "&lt;").replace("|", "\\|").replace("*", "\\*")
@@ -86,10 +95,12 @@ def markdown(root: Entry) -> Iterator[str]:
         if rows:
             yield "\n".join(["| | |", "|---|---|", *rows])
 
-    leaves = {path: entry for path, entry in commands(root) if not entry.get("subcommands")}
+    # A group with options, such as `warren dashboard`, is a command too.
+    leaves = {path: entry for path, entry in commands(root) if not entry.get("subcommands") or arguments(entry)}
     listing = arguments(leaves["warren service list"])
     common = {head: text for head, text in listing.items() if any(name in head for name in COMMON)}
     yield "# The command line\n\n`make reference` generates this page from `warren --help`."
+    yield "\n".join(index(leaves))
     yield f"Exit status: {EXIT_STATUS}\n\nCommands that talk to a cluster take these options:"
     yield from table(common)
     project = {head: text for head, text in arguments(leaves["warren compose top"]).items() if head.startswith("-")}

@@ -66,7 +66,7 @@ for part in $all; do
       ;;
     e2e)
       need_release
-      required browser scripts/dependencies.sh browser
+      required browser scripts/dependencies.sh browser api
       need_build build-earlier
       # An emulated machine misses its deadlines beside the scenarios.
       await vm

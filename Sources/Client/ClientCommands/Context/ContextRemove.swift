@@ -7,7 +7,7 @@ struct ContextRemove: AsyncParsableCommand {
     commandName: "remove", abstract: "Forget a context on this machine.",
     discussion: example(
       "warren context remove prod",
-      note: "Its certificate stays valid where the file was copied to: see 'warren context revoke'."),
+      note: "Its certificate stays valid where the file was copied to: see 'warren access revoke'."),
     aliases: ["rm"])
 
   @Argument(help: "The context's name.") var name: String

@@ -14,7 +14,7 @@ struct ContextRevoke: AsyncParsableCommand {
       "warren context revoke laptop", "warren context revoke --serial 949e3d64e868b4c71d5a0f2b93c6e7a8d4f01b25",
       note:
         "Connections that were made with it are cut. The serial number was printed by export; 'warren context list' shows it too."
-    ))
+    ), shouldDisplay: false)
 
   @Argument(help: "A context of this user, or else one that the cluster has issued.") var name: String?
   @Option(help: ArgumentHelp("Serial number of the certificate, for a context that is not here.", valueName: "hex"))

@@ -4,8 +4,8 @@ import CommandKit
 struct NodeCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "node",
-    abstract: "List the cluster's machines, take them out of service, and choose which are managers.",
-    discussion: example("warren node list", "warren node drain edge-3"),
+    abstract: "Add and list the cluster's machines, take them out of service, and choose which are managers.",
+    discussion: example("warren node add me@server4", "warren node list", "warren node drain edge-3"),
     subcommands: [
       NodeList.self, NodeInspect.self, NodeDrain.self, NodeActivate.self, NodeLabel.self, NodePromote.self,
       NodeDemote.self, NodeRemove.self,

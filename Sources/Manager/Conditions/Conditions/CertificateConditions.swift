@@ -35,7 +35,7 @@ package enum CertificateConditions {
     let contexts = (cluster?.contexts ?? []).map {
       expiry(
         "context-expiring", ConditionSubject("context", $0.name), at: $0.expiresAt,
-        next: "warren context export FILE --name \($0.name), or if unused: warren context revoke --serial \($0.serial)")
+        next: "warren context export FILE --name \($0.name), or if unused: warren access revoke \($0.serial)")
     }
     let root = cluster?.authority?.roots.first.flatMap { try? Certificate(derEncoded: $0) }
     let authority = expiry("certificate-expiring", .cluster, at: root?.expiresAt, next: "warren cluster rotate-ca")

@@ -172,7 +172,7 @@ package struct ServiceUpdate: Sendable {
 
 extension TaskSpec {
   /// The template without the settings that 0.2.0 read differently from the same file. They are listed in
-  /// docs/operations/changes-since-020.md.
+  /// UPGRADING.md.
   fileprivate var withoutComposeDefaults: TaskSpec {
     var task = self
     task.liveness?.waitsForFirstSuccess = false
