@@ -3,15 +3,26 @@ import ClusterModel
 /// Start-first replacement: where possible, an old task keeps running until its replacement is up. This applies when a
 /// node is draining or down, and when a rollout replaces a task.
 extension ServicePlanner {
-  /// Whether the task is up, and may keep running until its replacement is up too.
+  /// Whether the task may keep running until its replacement is up.
   func mayStayForNow(_ task: ClusterTask, _ template: Template, beside others: [ClusterTask]) -> Bool {
-    guard task.status.isUp, let node = node(of: task), rules(of: task).match(node) else { return false }
+    guard task.status.isUp || isFallback(task), let node = node(of: task), rules(of: task).match(node) else {
+      return false
+    }
     let isDraining = node.availability == .drain
     if hasToGo(task) { return false }
     // The task may still be running. Keep it, in case its node comes back before the replacement is up.
-    if node.state == .down { return task.slot > 0 && task.revision == template.number && !service.isRolling }
+    if node.state == .down {
+      return task.slot > 0 && (task.revision == template.number ? !service.isRolling : isFallback(task))
+    }
     return task.revision == template.number
       ? isDraining && task.slot > 0 && !task.writesSharedVolume : isReplacedLast(by: template, others)
+  }
+
+  /// Whether the task is the version that worked, beside a replacement that has failed. It stays while its container
+  /// restarts, as after a reboot, because otherwise only the failing version would be left.
+  private func isFallback(_ task: ClusterTask) -> Bool {
+    guard let rollout = service.rollout, rollout.state == .paused, rollout.isPausedByFailure else { return false }
+    return task.revision != rollout.to && task.isPlaced && !task.status.state.isTerminal
   }
 
   /// Whether the task must stop now, because its node is draining and the drain has no deadline or is past it.
