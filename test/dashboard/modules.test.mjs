@@ -10,7 +10,7 @@ function load(name) {
 }
 process.env.TZ = 'Europe/Berlin';
 const { pointAt, timeTicks, unbrokenRuns, valueTicks } = await load('scales');
-const { exactTime, LogBuffer } = await load('logbuffer');
+const { exactTime, justBefore, LogBuffer } = await load('logbuffer');
 const { pieces } = await load('ansi');
 
 test('a scale has round values that reach the peak', () => {
@@ -56,21 +56,22 @@ test('times of any precision compare as text', () => {
   equal(times[0], '03:00:00.000000000Z');
 });
 
-const lines = (times) => [...times].map((at) => ({ at }));
-const timesOf = (list) => list.map(({ at }) => at).join('');
+const second = (digit) => `2027-01-01T00:00:0${digit}.000000000Z`;
+const lines = (times, source = 'a') => [...times].map((digit) => ({ at: second(digit), source }));
+const timesOf = (list) => list.map(({ at }) => at[18]).join('');
 
 test('a full buffer drops its oldest lines, and can fetch them again', () => {
   const buffer = new LogBuffer(3);
   buffer.append(lines('123'), null);
   equal(timesOf(buffer.append(lines('45'), null)), '12');
-  deepEqual([timesOf(buffer.lines), buffer.older, buffer.newer], ['345', '3', null]);
+  deepEqual([timesOf(buffer.lines), buffer.older, buffer.newer], ['345', second(3), null]);
 });
 
 test('older lines push the newest out, and the buffer no longer has the end', () => {
   const buffer = new LogBuffer(3);
   buffer.append(lines('345'), null);
   equal(timesOf(buffer.prepend(lines('12'), null)), '45');
-  deepEqual([timesOf(buffer.lines), buffer.older, buffer.newer], ['123', null, '3']);
+  deepEqual([timesOf(buffer.lines), buffer.older, buffer.newer], ['123', null, justBefore(second(1))]);
 });
 
 test('lines of one time are dropped together or not at all', () => {
@@ -82,7 +83,14 @@ test('lines of one time are dropped together or not at all', () => {
 test('a line that arrives late moves no other, and does not set the time back', () => {
   const buffer = new LogBuffer(9);
   buffer.append(lines('132'), null);
-  deepEqual([timesOf(buffer.lines), buffer.newest], ['132', '3']);
+  deepEqual([timesOf(buffer.lines), buffer.newest], ['132', second(3)]);
+});
+
+test('a resumed read has the rest of a time, and a late service, but no line twice', () => {
+  const buffer = new LogBuffer(9);
+  buffer.append(lines('133'), null);
+  equal(buffer.resume(), '2027-01-01T00:00:00.999999999Z');
+  equal(timesOf(buffer.unseen([...lines('1'), ...lines('2', 'b'), ...lines('3334')])), '234');
 });
 
 test('colours are kept, and every other sequence is dropped', () => {

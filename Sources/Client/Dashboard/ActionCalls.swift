@@ -27,8 +27,8 @@ struct ActionCalls {
     case .rollBackData: try await rollBackData(of: target, from: UInt64(value))
     case .backUpStack: ActionReceipt(work: .backup(stack: target))
     case .backUpAll: ActionReceipt(work: .backup(stack: ""))
-    case .checkStack: ActionReceipt(notes: Self.summary(of: try await checkImages(ofStack: target)))
-    case .checkAll: ActionReceipt(notes: Self.summary(of: try await checkImages(ofStack: "")))
+    case .checkStack: try Self.summary(of: try await checkImages(ofStack: target))
+    case .checkAll: try Self.summary(of: try await checkImages(ofStack: ""))
     case .updateAll: try await updateAll()
     case .silence: try await silence(target, hours: value)
     case .drain: try await change(node: target, to: .drain)
@@ -79,23 +79,31 @@ struct ActionCalls {
     try await client.call(needing: .resilience) { try await $0.checkImages(.with { $0.stack = stack }) }.checks
   }
 
-  private static func summary(of checks: [Warren_V1_ImageCheck]) -> [String] {
+  /// - Throws: if an image could not be checked, because the summary is then no answer.
+  private static func summary(of checks: [Warren_V1_ImageCheck]) throws -> ActionReceipt {
     let new = checks.filter(\.hasNewSince).map(\.service)
     let tags = checks.filter { !($0.newerTag + $0.newerMajorTag).isEmpty }.map(\.service)
-    let failed = checks.filter { !$0.problem.isEmpty }
-    return [new.isEmpty ? "No new image was found." : "There are new images for \(new.abridgedList)."]
+    let news =
+      (new.isEmpty ? [] : ["There are new images for \(new.abridgedList)."])
       + (tags.isEmpty ? [] : ["Newer tags exist for \(tags.abridgedList); change them in the Compose file."])
-      + failed.prefix(5).map { "\($0.service) could not be checked: \($0.problem)" }
+    let problems = problems(of: checks)
+    guard problems.isEmpty else { throw WarrenError(.failedPrecondition, (problems + news).joined(separator: "\n")) }
+    return ActionReceipt(notes: (new.isEmpty ? ["No new image was found."] : []) + news)
+  }
+
+  private static func problems(of checks: [Warren_V1_ImageCheck]) -> [String] {
+    checks.filter { !$0.problem.isEmpty }.prefix(5).map { "\($0.service) could not be checked: \($0.problem)" }
   }
 
   private func updateAll() async throws -> ActionReceipt {
     let checks = try await checkImages(ofStack: "")
     let outdated = Set(checks.filter(\.hasNewSince).map(\.service))
+    if outdated.isEmpty { return try Self.summary(of: checks) }
     let services = try await client.allServices(call).filter { outdated.contains($0.spec.name) && !$0.control.stopped }
-    let stacks = Set(services.compactMap(\.stack)).sorted()
     let untouched = outdated.subtracting(services.filter { $0.stack != nil }.map(\.spec.name))
-    let notes = untouched.isEmpty ? [] : ["Left out, because stopped or in no stack: \(untouched.abridgedList)."]
-    return ActionReceipt(notes: Self.summary(of: checks) + notes, work: stacks.isEmpty ? nil : .updates(stacks: stacks))
+    return ActionReceipt(
+      notes: untouched.isEmpty ? [] : ["Left out, because stopped or in no stack: \(untouched.abridgedList)."],
+      work: .updates(stacks: Set(services.compactMap(\.stack)).sorted(), problems: Self.problems(of: checks)))
   }
 
   private func silence(_ target: String, hours: UInt32) async throws -> ActionReceipt {

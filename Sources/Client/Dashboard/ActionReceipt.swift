@@ -6,9 +6,12 @@ package struct ActionReceipt: Sendable {
     /// The managers are bringing these services to their new state.
     case convergence([Warren_V1_Service])
     case operation(Warren_V1_Operation)
-    /// These two have not begun, because the dashboard's process has to drive them. An empty name means all stacks.
-    case backup(stack: String), updates(stacks: [String])
+    /// An empty name means all stacks.
+    case backup(stack: String)
+    /// `problems` says which images could not be checked.
+    case updates(stacks: [String], problems: [String])
 
+    /// False for work that the dashboard's process has to drive.
     var hasBegun: Bool {
       switch self {
       case .convergence, .operation: true

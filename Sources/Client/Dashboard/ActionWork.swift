@@ -16,7 +16,7 @@ struct ActionWork: Sendable {
     case .convergence(let services): try await converge(services)
     case .operation(let operation): try await finish(operation)
     case .backup(let stack): try await backUp(stack)
-    case .updates(let stacks): try await update(stacks)
+    case .updates(let stacks, let problems): try await update(stacks, after: problems)
     }
   }
 
@@ -60,9 +60,9 @@ struct ActionWork: Sendable {
   }
 
   /// One at a time, because a rehearsal runs a second copy of its stack.
-  private func update(_ stacks: [String]) async throws -> OutcomeEvent {
-    var lines: [String] = []
-    var hasFailed = false
+  private func update(_ stacks: [String], after problems: [String]) async throws -> OutcomeEvent {
+    var lines = problems
+    var hasFailed = !problems.isEmpty
     for stack in stacks {
       var outcome: OutcomeEvent
       do { outcome = try await finish(try await client.startUpdate(.with { $0.stack = stack }, call)) } catch {

@@ -8,8 +8,8 @@ package struct DashboardCaller: Encodable, Sendable {
   private var name = ""
   private var role = ""
   private var isBrowser = false
-  /// When the login ends, once it is time to renew it.
   private var expiresAt: EncodableMessage?
+  private var renewAt: EncodableMessage?
   private var methods: [String]
   /// The raw values of the actions that get a button.
   private var actions: [String] = []
@@ -22,6 +22,7 @@ package struct DashboardCaller: Encodable, Sendable {
       role = "\(caller.role)"
       isBrowser = caller.browser
       if caller.hasExpiresAt { expiresAt = EncodableMessage(caller.expiresAt) }
+      if caller.hasRenewAt { renewAt = EncodableMessage(caller.renewAt) }
     }
     if !isReadOnly { actions = DashboardAction.allCases.filter { may($0.method) }.map(\.rawValue) }
   }

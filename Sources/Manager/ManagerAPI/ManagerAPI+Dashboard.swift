@@ -122,7 +122,8 @@ extension ManagerAPI {
       $0.role = (call.context?.role ?? .admin).wire
       $0.browser = call.isBrowser
       $0.methods = RPCPolicy.methods(for: role, isBrowser: call.isBrowser)
-      if let login = call.context, login.isBrowser, login.renewalTime <= store.now() {
+      if let login = call.context, login.isBrowser {
+        $0.renewAt = login.renewalTime.wire
         $0.expiresAt = login.expiresAt.wire
       }
     }

@@ -318,7 +318,7 @@ package nonisolated struct Warren_V1_GetCallerResponse: Sendable {
   /// that the caller may call
   package var methods: [String] = []
 
-  /// of a browser's login, once it is time to renew that
+  /// Of a browser's login: its end, and from when its user should be told of that.
   package var expiresAt: SwiftProtobuf.Google_Protobuf_Timestamp {
     get {_expiresAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
     set {_expiresAt = newValue}
@@ -328,11 +328,21 @@ package nonisolated struct Warren_V1_GetCallerResponse: Sendable {
   /// Clears the value of `expiresAt`. Subsequent reads from it will return its default value.
   package mutating func clearExpiresAt() {self._expiresAt = nil}
 
+  package var renewAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_renewAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_renewAt = newValue}
+  }
+  /// Returns true if `renewAt` has been explicitly set.
+  package var hasRenewAt: Bool {self._renewAt != nil}
+  /// Clears the value of `renewAt`. Subsequent reads from it will return its default value.
+  package mutating func clearRenewAt() {self._renewAt = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _expiresAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _renewAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_LogOutRequest: Sendable {
@@ -833,7 +843,7 @@ nonisolated extension Warren_V1_GetCallerRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_GetCallerResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetCallerResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}role\0\u{1}browser\0\u{1}methods\0\u{3}expires_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}role\0\u{1}browser\0\u{1}methods\0\u{3}expires_at\0\u{3}renew_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -846,6 +856,7 @@ nonisolated extension Warren_V1_GetCallerResponse: SwiftProtobuf.Message, SwiftP
       case 3: try { try decoder.decodeSingularBoolField(value: &self.browser) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.methods) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._expiresAt) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._renewAt) }()
       default: break
       }
     }
@@ -871,6 +882,9 @@ nonisolated extension Warren_V1_GetCallerResponse: SwiftProtobuf.Message, SwiftP
     try { if let v = self._expiresAt {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
+    try { if let v = self._renewAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -880,6 +894,7 @@ nonisolated extension Warren_V1_GetCallerResponse: SwiftProtobuf.Message, SwiftP
     if lhs.browser != rhs.browser {return false}
     if lhs.methods != rhs.methods {return false}
     if lhs._expiresAt != rhs._expiresAt {return false}
+    if lhs._renewAt != rhs._renewAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -81,14 +81,14 @@ function draw() {
     return;
   }
   const problem = outage();
-  const { expiresAt } = state.caller;
+  const { expiresAt, renewAt } = state.caller;
   document.title = `${name || view.tab} · Warren`;
   patch(document.querySelector('nav'), tabs.filter((tab) => !views[tab].method || may(views[tab].method)).map((tab) =>
     h('a', { href: path(tab), 'aria-current': views[tab].tab === view.tab && 'page' }, views[tab].tab)));
   patch(document.querySelector('#connection'),
     badge(problem ? ['bad', 'out of date'] : state.nodes ? ['good', 'live'] : ['busy', 'connecting']), user());
   patch(document.querySelector('#banner'), problem ? [state.nodes && h('strong', null, 'Showing the last known state. '), problem]
-    : expiresAt && `This login ends on ${moment(expiresAt)}. Ask an administrator for a new link, from 'warren access invite'.`);
+    : Date.parse(renewAt) <= Date.now() && `This login ends on ${moment(expiresAt)}. Ask an administrator for a new link, from 'warren access invite'.`);
   patch(main, state.nodes ? view.draw(name, place) : pending('objects'));
   mountLog(place);
 }

@@ -1,7 +1,7 @@
 // The scrolling part of the log view. It changes its own elements, so that no text moves under the reader.
 import { pieces } from './ansi.js';
 import { h } from './dom.js';
-import { exactTime, LogBuffer } from './logbuffer.js';
+import { exactTime, justBefore, LogBuffer } from './logbuffer.js';
 import { readOnce, subscribe } from './server.js';
 import { receive, setView, taskName, word } from './state.js';
 
@@ -22,7 +22,8 @@ function parse(entry) {
   return { at: exactTime(entry.at), source, isError: word(entry.stream) === 'stderr', pieces: pieces(text) };
 }
 const plain = (line) => line.pieces.map(({ text }) => text).join('');
-const justBefore = (time) => new Date(Date.parse(time) - 1).toISOString();
+/** The search result that was clicked last. Its link has only its time, which other lines may share. */
+let clicked = null;
 
 export class LogPane {
   #buffer = new LogBuffer(mostLines);
@@ -99,9 +100,10 @@ export class LogPane {
       this.element.scrollTop = this.element.scrollHeight;
       return;
     }
-    const count = this.#buffer.lines.length;
     await this.#readNewer(this.#buffer.newest || justBefore(from));
-    const row = (this.#buffer.lines[count] ?? this.#buffer.lines.at(-1))?.row;
+    const { lines } = this.#buffer;
+    const isClicked = (line) => line.at === from && line.at === clicked?.at && plain(line) === plain(clicked);
+    const row = (lines.find(isClicked) ?? lines.find(({ at }) => at >= from) ?? lines.at(-1))?.row;
     if (to || !row) return;
     row.classList.add('chosen');
     this.element.scrollTop = row.offsetTop - this.element.clientHeight / 2;
@@ -111,7 +113,9 @@ export class LogPane {
     const { to } = this.#options;
     const { lines, edge } = await this.#page(`count=${pageLength}&after=${after}`);
     const isPastRange = to && edge >= to;
-    this.#append(to ? lines.filter(({ at }) => at < to) : lines, isPastRange ? null : edge);
+    const fresh = this.#buffer.unseen(to ? lines.filter(({ at }) => at < to) : lines);
+    this.#append(fresh, isPastRange ? null : edge);
+    if (!fresh.length && this.#buffer.newer && !this.#isClosed) await this.#readNewer(edge);
   }
 
   #extend(side) {
@@ -157,10 +161,13 @@ export class LogPane {
     const shown = lines.filter((line) => `${line.source} ${plain(line)}`.toLowerCase().includes(this.#filter));
     return shown.map((line) => {
       const time = h('time', null, stamp.format(new Date(line.at)));
+      function onclick() {
+        clicked = line;
+      }
       line.row ??= h(
         'div',
         null,
-        search ? h('a', { href: pathOf(line.at), title: 'Show the lines around it' }, time) : time,
+        search ? h('a', { href: pathOf(line.at), title: 'Show the lines around it', onclick }, time) : time,
         h('span.source', null, line.source, line.isError && ' (err)'),
         line.pieces.map(({ text, colour, isBold }) => h(isBold ? 'b' : 'span', { class: colour }, text)),
       );
@@ -194,13 +201,13 @@ export class LogPane {
   }
 
   #showArrived() {
-    const lines = this.#arrived.splice(0);
-    if (!this.#endFollowing) return;
+    const lines = this.#buffer.unseen(this.#arrived.splice(0));
+    if (!lines.length) return;
     const selection = getSelection();
     const isReading =
       this.#distanceToEnd > 40 || (!selection.isCollapsed && this.element.contains(selection.anchorNode));
     if (isReading && this.#buffer.isFull) {
-      this.#buffer.newer = this.#buffer.newest;
+      this.#buffer.newer = this.#buffer.resume();
     } else {
       this.#append(lines, null);
       if (!isReading) this.element.scrollTop = this.element.scrollHeight;
@@ -217,9 +224,13 @@ export class LogPane {
     if (!isLive || newer || isLoading || this.#isClosed || document.hidden || (this.#hasFailed && !lines.length)) {
       this.#endFollowing?.();
       this.#endFollowing = null;
+      this.#arrived = [];
     } else {
       this.#endFollowing ??= subscribe(
-        () => `${feed}&after=${this.#buffer.newest}`,
+        () => {
+          this.#arrived = [];
+          return `${feed}&after=${this.#buffer.resume()}`;
+        },
         (name, data) => (name === 'log' ? this.#arrive(data) : receive(name, data)),
         { onopen: () => receive('logs') },
       );

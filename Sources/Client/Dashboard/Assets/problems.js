@@ -26,9 +26,9 @@ function problem(condition) {
     h('div.buttons', null, target && button('silence', target, silenced ? 0 : silenceHours)));
 }
 
-/** Each volume has its own condition and alert. Those of one backup with one error, such as a missing disk, share a row. */
+/** Each volume has its own condition and alert. Those of one backup share a row, since a missing disk fails them all. */
 function rows(conditions) {
-  const cause = ({ id, kind, subject, detail }) => (subject.kind === 'backup' && detail ? JSON.stringify([kind, subject.name, detail]) : id);
+  const cause = ({ id, kind, subject }) => (['backup-failed', 'backup-overdue'].includes(kind) ? `${kind} ${subject.name}` : id);
   return [...groupBy(conditions, cause).values()].map(([first, ...rest]) => (rest.length
     ? { ...first, summary: `${first.summary}, and for ${rest.length} more`, stacks: [...new Set([first, ...rest].flatMap(({ stacks = [] }) => stacks))] } : first));
 }

@@ -113,8 +113,8 @@ function operation({ kind, subject, state: phase, meta, progress, doneBytes, tot
 
 function crash({ service, exit }) {
   return h('div.card.rollout.crash', null,
-    h('div', null, h('strong', null, link('service', service)), ' failed ', h('a', { href: momentPath('service', service, exit.at) }, age(exit.at)), `: ${exit.reason}. Its last lines:`),
-    h('pre', null, exit.lastLines.join('\n')));
+    h('div', null, h('strong', null, link('service', service)), ' failed ', h('a', { href: momentPath('service', service, exit.at) }, age(exit.at)), `: ${exit.reason}.`, exit.lastLines && ' Its last lines:'),
+    exit.lastLines && h('pre', null, exit.lastLines.join('\n')));
 }
 
 function deployTable(deploys) {
@@ -147,12 +147,16 @@ export function stack(name) {
   const { detail, operations = [] } = state.view;
   const conditions = (state.status?.conditions ?? []).filter((condition) => condition.stacks?.includes(name));
   const commit = detail?.commit;
-  const crashes = (detail?.crashes ?? []).filter(({ exit }) => Date.now() - Date.parse(exit.at) < 7 * 86_400_000);
+  const kept = (detail?.crashes ?? []).filter(({ exit }) => Date.now() - Date.parse(exit.at) < 7 * 86_400_000);
+  // A task keeps only its last exit, so after a restart only the events have the crash.
+  const recorded = new Map((state.view.events ?? []).filter(({ action, services: [service] = [] }) => action === 'crashed' && service)
+    .map(({ services: [service], at, message }) => [service, { service, exit: { at, reason: message } }]));
+  const crashes = [...kept, ...[...recorded.values()].filter(({ service }) => !kept.some((found) => found.service === service))];
   return [
     heading(name, badge(stackStatus(services)), h('small', null, plural(services.length, 'service')), buttons(name, services)),
     h('div.cards', null, notice(!state.failures.managers && state.failures.stack), conditions.length > 0 && problems(conditions),
       operations.map(operation), crashes.map(crash),
-      services.map((service) => rollout(service, { showsLines: !crashes.some((found) => found.service === service.spec.name) }))),
+      services.map((service) => rollout(service, { showsLines: !kept.some((found) => found.service === service.spec.name) }))),
     section('Services', serviceTable(services)), charts(services, 'stack', name),
     section('Timeline', timeline(mostEvents)),
     section('Deploys', detail ? deployTable(detail.deploys) : pending('stack')),

@@ -108,7 +108,7 @@ enum FieldAccess {
     Finding: kind severity object node_id position text path remedy
     FloatingAddress: ip subnet
     GRPCProbe: port service
-    GetCallerResponse: name role browser methods expires_at
+    GetCallerResponse: name role browser methods expires_at renew_at
     GetClusterInfoResponse: cluster_id leader_id leader_address servers commit_index version authority
     GetIngressRequest: page
     GetIngressResponse: settings proxy ~compose_file problems hosts next_page_token address_holders address_backups

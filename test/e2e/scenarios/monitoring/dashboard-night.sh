@@ -137,6 +137,24 @@ visit "$site/#/stack-logs/shop/error"
 check "a match" eventually 30 click '.log a'
 check "leads to the lines around it" sees .log 'request -1 served'
 
+visit "$site/#/logs/wiki_web"
+# burst FIRST LAST: in one write, so that the lines share their time.
+burst() { run wiki_web "busybox seq $1 $2 >/tmp/lines; busybox cat /tmp/lines >/proc/1/fd/1"; }
+burst 1 3000
+check "a burst is followed" sees .log 3000
+evaluate 'document.querySelector(".log").scrollTop = 9000' >/dev/null
+for first in 3001 6001 9001; do burst $first $((first + 2999)); done
+# read_on: scrolls to the end once, and notes the numbers that the page has.
+read_on() {
+  equal "$(evaluate '((log) => { window.numbers ??= new Set(); log.scrollTop = log.scrollHeight;
+    for (const row of log.querySelectorAll(".log > div > div")) numbers.add(row.lastChild.textContent);
+    return numbers.size; })(document.querySelector(".log"))')" 12000
+}
+check "a reader who has scrolled up misses no line of more bursts" eventually 60 read_on
+visit "$site/#/logs/wiki_web/7777"
+eventually 30 click '.log a'
+check "a match in a burst is the line that opens" sees .chosen 7777
+
 echo "  -- actions"
 visit "$site/#/stack/blog"
 check "a restart" confirms 'Restart blog'
