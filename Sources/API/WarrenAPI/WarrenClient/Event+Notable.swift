@@ -2,13 +2,17 @@ import ClusterModel
 package import WarrenProto
 
 extension Warren_V1_Event {
-  package static let notableTaskActions = ["crashed", "memory-kill", "unhealthy", "failed", "rejected", "warning"]
+  /// No other event of a task is notable.
+  package static let notableTaskActions = [
+    "crashed", "exited", "memory-kill", "unhealthy", "failed", "rejected", "warning",
+  ]
 
   /// Whether the event is important enough for a stack's timeline. Routine events, such as a task starting, are not.
   package var isNotable: Bool {
     // Hide events of the temporary stacks used to test restores and updates. Those tests report their own results.
     if [id, name, stack].contains(where: Self.namesDrill) { return false }
     return switch kind {
+    case .task where action == "exited": ExitStatus.Cause(legacyReason: message) == .lostWithMachine
     case .task: Self.notableTaskActions.contains(action)
     case .volume: ["frozen", "moved", "left-behind"].contains(action)
     case .service: !["created", "deleting"].contains(action)
@@ -24,9 +28,10 @@ extension Warren_V1_Event {
     }
   }
 
-  /// Whether the overview page shows the event. A stack's deploy appears once, not once for each changed service.
+  /// Whether the overview page shows the event. A stack's deploy appears once, not once for each changed service, and
+  /// so does a boot.
   package var isHeadline: Bool {
     let isPartOfDeploy = kind == .service && !stack.isEmpty && !["stopped", "started", "restarted"].contains(action)
-    return isNotable && kind != .volume && !isPartOfDeploy
+    return isNotable && kind != .volume && action != "exited" && !isPartOfDeploy
   }
 }

@@ -62,7 +62,7 @@ extension ServiceField {
     },
     repeated("network", "name", "Join a network, or use host, none or container:NAME.") {
       try join($0.replacing(/^container:/, with: "service:"), keepsDefault: false)
-    },
+    }.with { $0.completion = .choices(["bridge", "host", "none"]) },
     value("ip", "address", "A fixed address in the first --network.") { text in
       guard let address = IPv4Address(text) else { throw ValueError("'\(text)' is not an IPv4 address") }
       return address

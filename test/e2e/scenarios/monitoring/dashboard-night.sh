@@ -83,7 +83,7 @@ visit "$site/#/node/h1"
 check "the node shows who took its memory" sees table 'peak 89'
 check "and has five charts" is_true 'document.querySelectorAll(".chart").length == 5'
 check "and its present load" sees .meter %
-screen 1200 1230 light
+screen 1200 1440 light
 screenshot readme
 
 for size in '390 844 dark touch' '1360 900 light mouse'; do
@@ -142,14 +142,13 @@ visit "$site/#/logs/wiki_web"
 burst() { run wiki_web "busybox seq $1 $2 >/tmp/lines; busybox cat /tmp/lines >/proc/1/fd/1"; }
 burst 1 3000
 check "a burst is followed" sees .log 3000
-evaluate 'document.querySelector(".log").scrollTop = 9000' >/dev/null
+evaluate '((rows) => { const note = (added) => added.forEach((row) => numbers.add(row.lastChild.textContent));
+  window.numbers = new Set(); note([...rows.children]); rows.parentNode.scrollTop = 9000;
+  new MutationObserver((changes) => changes.forEach((change) => note(change.addedNodes))).observe(rows, {childList: true});
+  })(document.querySelector(".log > div"))' >/dev/null
 for first in 3001 6001 9001; do burst $first $((first + 2999)); done
-# read_on: scrolls to the end once, and notes the numbers that the page has.
-read_on() {
-  equal "$(evaluate '((log) => { window.numbers ??= new Set(); log.scrollTop = log.scrollHeight;
-    for (const row of log.querySelectorAll(".log > div > div")) numbers.add(row.lastChild.textContent);
-    return numbers.size; })(document.querySelector(".log"))')" 12000
-}
+# read_on: scrolls to the end once, and counts the numbers that the page has shown.
+read_on() { equal "$(evaluate '(document.querySelector(".log").scrollTop = 1e9, numbers.size)')" 12000; }
 check "a reader who has scrolled up misses no line of more bursts" eventually 60 read_on
 visit "$site/#/logs/wiki_web/7777"
 eventually 30 click '.log a'
