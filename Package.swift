@@ -448,7 +448,7 @@ let package = Package(
         "catch-up.sh", "cluster.sh", "creations.py", "network.sh", "raft.sh", "requests.py", "rollout.sh", "service.sh",
         "steady.sh", "volumes.sh",
         "backups.sh", "compose.py", "dashboard.sh", "standby.sh", "compare.sh", "ingress.sh", "rest.sh",
-        "everyday.sh", "instructions.sh", "instructions.txt",
+        "everyday.sh", "history.sh", "instructions.sh", "instructions.txt",
       ],
       swiftSettings: settings),
     testProgram(

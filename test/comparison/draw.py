@@ -117,7 +117,9 @@ class Drawing:
     def control(self) -> str:
         # "after `kill --signal`, a container that exits is not restarted": only SIGKILL is sent this way.
         verbs = ["stop", "restart", "kill"] + ["start", "start"] * self.has_start + ["create"] * self.has_create
-        return f"compose {self.one_of(*verbs)} {self.some()}"
+        command = f"compose {self.one_of(*verbs)} {self.some()}"
+        # "`restart` fails if the project has no container"
+        return f'{command} || [ -z "$(compose ps -aq)" ]' if command.split() == ["compose", "restart"] else command
 
     def remove(self) -> str:
         return f"compose {self.one_of('down', 'rm -f', 'rm -fs')} {self.removal()} {self.some()} >&2"
