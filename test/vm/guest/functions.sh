@@ -75,7 +75,8 @@ timer_needs_administrator() {
   refuses 1 'usermod -aG warren owner' warren stack follow '/home/owner/my apps' --enable
   usermod -aG warren owner
 }
-runs_followed_version() { equal "$(warren service exec followed_web -- printenv V </dev/null)" "$1"; }
+# shellcheck disable=SC2016 # for the container's shell
+runs_followed_version() { equal "$(warren service exec followed_web -- sh -c 'echo $V' </dev/null)" "$1"; }
 timer_deploys_push() {
   push_version 2
   # shellcheck disable=SC2016 # the wrapper's shell expands it
