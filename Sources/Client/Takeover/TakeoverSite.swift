@@ -25,7 +25,7 @@ package struct TakeoverSite: Sendable {
     guard let node = nodes.readyWorkers.first(where: \.runsTasksOnThisMachine), !node.description.dataDirectory.isEmpty
     else { throw refusal("needs a ready node of this version on this machine; see 'warren node list'") }
     guard let docker = DockerInstallation.all().compactMap(DockerClient.init).first else {
-      throw refusal("needs Docker's daemon, and none runs as root on this machine; start it")
+      throw refusal("needs Docker's daemon, and none runs as root on this machine; start it, or install Docker again")
     }
     if let missing = ["docker", "rsync"].first(where: { !LocalProgram.isInstalled($0) }) {
       throw refusal("needs the program \(missing); install it")

@@ -54,7 +54,10 @@ package enum Detachment {
     let socket = try directory.settings()?.socket.map { " --socket \($0)" } ?? ""
     let next =
       isManager
-      ? ["warren stack deploy -c compose.yaml NAME\(socket)", "warren cluster join-token worker\(socket)"]
+      ? [
+        "warren compose\(socket) up -d    (in a project's directory)",
+        "warren node add root@HOST    (to add a machine)",
+      ]
       : ["warren node list    (on a manager)"]
     let lines = [
       "✓ \(head)", "  Cluster ID: \(identity?.cluster.rawValue ?? "")", "  Node ID: \(node)",

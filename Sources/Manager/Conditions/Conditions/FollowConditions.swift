@@ -50,9 +50,11 @@ enum FollowConditions {
     let commit = "commit \(failure.commit) (\(failure.subject))"
     let pass = "run on node \(source.node): warren stack follow \(source.checkout.shellWord)"
     let byHand = "to deploy it without a rehearsal, \(pass) --deploy \(stack.name)"
+    let repair =
+      "push a fix, or revert the commit; to deploy it again, with no rehearsal, \(pass) --deploy \(stack.name)"
     let (kind, summary, nextStep) =
       switch failure.kind {
-      case .failed: ("follow-deploy-failed", "\(commit) has failed in stack \(stack.name)", "push a fix; \(byHand)")
+      case .failed: ("follow-deploy-failed", "\(commit) has failed in stack \(stack.name)", repair)
       case .notRehearsed:
         ("follow-not-rehearsed", "\(commit) cannot be rehearsed, so stack \(stack.name) does not have it", byHand)
       case .outage:

@@ -34,7 +34,7 @@ struct ContainerFailure: Error {
       lastLines = lines
       isTimeout = task?.status.state == .running && task?.readinessCheck == nil
     } else if let exit = task?.status.lastExit, exit.isOwnFault {
-      summary = "\(service) exited with \(exit.code)"
+      summary = exit.code < 0 ? "\(service) could not start" : "\(service) exited with \(exit.code)"
       lastLines = lines
     } else if let health = task?.status.health, !health.isReady {
       summary = "\(service) did not become healthy"

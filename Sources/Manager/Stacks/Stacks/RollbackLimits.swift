@@ -4,10 +4,12 @@ import ManagerCore
 
 /// Says which files a rollback does not revert. With a mount such as `.:/code`, the old image runs the new code.
 package enum RollbackLimits {
-  package static func findings(ofStack name: String, in view: StoreView) -> [Finding] {
+  /// - Parameter withData: whether the rollback also restores an update's copy, which may hold tracked files.
+  package static func findings(ofStack name: String, withData: Bool = false, in view: StoreView) -> [Finding] {
     let specs = view.services(ofStack: name).filter { !$0.deleting }.map(\.spec)
     let checkout = view.stack(name).flatMap { StackSources.follower(of: $0, in: view) }?.checkout
-    return uploads(among: view.volumes, mountedBy: specs) + (checkout.map { mounts(in: $0, of: specs, view) } ?? [])
+    let tracked = checkout.map { mounts(in: $0, of: specs, withData: withData, view) } ?? []
+    return uploads(among: view.volumes, mountedBy: specs) + tracked
   }
 
   package static func uploads(among volumes: some Sequence<ClusterVolume>, mountedBy specs: [ServiceSpec]) -> [Finding]
@@ -22,7 +24,9 @@ package enum RollbackLimits {
     }
   }
 
-  private static func mounts(in checkout: String, of specs: [ServiceSpec], _ view: StoreView) -> [Finding] {
+  private static func mounts(in checkout: String, of specs: [ServiceSpec], withData: Bool, _ view: StoreView)
+    -> [Finding]
+  {
     let users = specs.filter { spec in
       spec.task.container.mounts.contains { mount in
         let path = mount.kind == .bind ? mount.source : view.volume(named: mount.source)?.hostPath
@@ -30,7 +34,8 @@ package enum RollbackLimits {
       }
     }
     guard let first = users.first else { return [] }
-    let text = "mounted files that git tracks are not rolled back; to get an earlier one, revert its commit"
+    let effect = withData ? "are rolled back only if they are in a copy" : "are not rolled back"
+    let text = "mounted files that git tracks \(effect); to keep an earlier one, revert its commit"
     return [Finding(.dataKept, ObjectName(.service, first.name), text: text)]
   }
 }
