@@ -6,7 +6,9 @@ final class StagedEntry: Sendable {
   let directory: Inode
   let temporary = RawPath(".warren-cp-\(UInt64.random(in: 0 ... .max))".utf8)
   private let name: RawPath
-  private let replaces: Bool
+  /// Whether an entry of this name exists. The new content must then be on the disk before `commit`, or a power cut
+  /// could lose both the old file and the new one.
+  let replaces: Bool
 
   init(_ name: RawPath, in directory: Inode) throws {
     let old = try directory.entry(name)
@@ -27,8 +29,6 @@ final class StagedEntry: Sendable {
   }
 
   func commit(_ file: Inode) throws {
-    // Flush before the rename, or a power cut could lose both the old file and the new one.
-    if replaces { try Errno.check(fsync(file.descriptor)) }
     // NFS reports a failed write only when a descriptor is closed.
     try Errno.check(close(fcntl(file.descriptor, F_DUPFD_CLOEXEC, 0)))
     try commit()

@@ -93,7 +93,7 @@ package struct TreeArchiver {
   /// Buffers the bytes and writes them in large pieces, because each piece becomes one gRPC message.
   private mutating func append(_ bytes: [UInt8], _ write: ArchiveWriter) async throws {
     try Task.checkCancellation()
-    buffer += bytes
+    if buffer.isEmpty { buffer = bytes } else { buffer += bytes }
     if buffer.count >= Self.pieceBytes { try await write(exchange(&buffer, with: [])) }
   }
 }

@@ -11,6 +11,9 @@ package struct TreeExtractor: Sendable {
     case fixed(FileOwner)
   }
 
+  /// Flushes the file system of a directory. It may block.
+  package typealias Flush = @Sendable (String) throws -> Void
+
   private let destination: CopyDestination
   private let place: String
   /// The name that the copy gets at the destination; nil if the destination is an existing directory.
@@ -20,14 +23,14 @@ package struct TreeExtractor: Sendable {
   /// The path of the current member, for error messages.
   private var lastPath: [RawPath] = []
 
-  /// - Parameter flush: called at the end for each file system written to, with one of its directories. It may block.
+  /// - Parameter flush: called at the end for each file system written to, and before many files are replaced.
   /// - Throws: if the archive could not be written completely. No file is left partly written.
   package static func extract(
     _ archive: ArchiveSource, to destination: CopyDestination, in root: FileRoot, ownership: Ownership,
-    flush: @Sendable (String) throws -> Void = { _ in }
+    flush: Flush? = nil
   ) async throws {
     try await BlockingExecutor.run {
-      let extractor = Mutex(try TreeExtractor(destination, in: root, ownership))
+      let extractor = Mutex(try TreeExtractor(destination, in: root, ownership, flush))
       do {
         try await archive { piece in try extractor.withLock { try $0.take(piece) } }
         try Task.checkCancellation()
@@ -39,13 +42,13 @@ package struct TreeExtractor: Sendable {
     }
   }
 
-  private init(_ destination: CopyDestination, in root: FileRoot, _ ownership: Ownership) throws {
+  private init(_ destination: CopyDestination, in root: FileRoot, _ ownership: Ownership, _ flush: Flush?) throws {
     self.destination = destination
     place = root.place
     let location = try Self.locate(destination, in: root)
     let directory = location.inode?.kind == .directory ? location.inode : nil
     newName = directory == nil ? location.name : nil
-    writer = TreeWriter(top: directory ?? location.parent, ownership: ownership)
+    writer = TreeWriter(top: directory ?? location.parent, ownership: ownership, flush: flush)
   }
 
   private static func locate(_ destination: CopyDestination, in root: FileRoot) throws -> FileRoot.Location {
@@ -102,12 +105,12 @@ package struct TreeExtractor: Sendable {
     return [newName] + path.dropFirst(source.count)
   }
 
-  private mutating func finish(_ flush: (String) throws -> Void) throws {
+  private mutating func finish(_ flush: Flush?) throws {
     _ = try scanner.finish()
     lastPath = []
     do {
       try writer.finish()
-      for directory in writer.fileSystems.values { try flush(directory.path) }
+      for directory in writer.fileSystems.values { try flush?(directory.path) }
     } catch let error as Errno { throw failure(error) }
   }
 

@@ -23,10 +23,12 @@ struct TreeWriter {
   /// The open directories along the path to the latest member, not including `top`.
   private var levels: [Level] = []
   private var file: OpenFile?
+  private var replacements: Replacements
   /// A directory on each device that was written to.
   private(set) var fileSystems: [UInt: Inode] = [:]
 
-  init(top: Inode, ownership: TreeExtractor.Ownership) {
+  init(top: Inode, ownership: TreeExtractor.Ownership, flush: TreeExtractor.Flush?) {
+    replacements = Replacements(flushFileSystem: flush)
     self.top = top
     self.ownership = ownership
     fileSystems[top.status.st_dev] = top
@@ -36,6 +38,8 @@ struct TreeWriter {
   ///   - path: relative to `top`. An empty path means `top` itself, whose attributes are not changed.
   ///   - original: the path that a hard link refers to.
   mutating func add(_ member: TarMember, at path: [RawPath], original: [RawPath]) throws {
+    // A link may refer to a file that is still waiting for its name.
+    if member.kind != .file { try replacements.commit() }
     if member.kind == .directory {
       _ = try enter(path[...])
       if !levels.isEmpty { levels[levels.count - 1].member = member }
@@ -71,18 +75,21 @@ struct TreeWriter {
       return
     }
     try open.inode.takeAttributes(of: open.member, owner: owner(of: open.member))
-    try open.entry.commit(open.inode)
+    guard open.entry.replaces else { return try open.entry.commit(open.inode) }
+    try replacements.add(open.entry, open.inode, size: open.written)
   }
 
   /// Sets the attributes of the open directories, and discards an incomplete file.
   mutating func finish() throws {
     file = nil
+    try replacements.commit()
     _ = try enter([])
   }
 
   private mutating func enter(_ path: ArraySlice<RawPath>) throws -> Inode {
     if path.count > Inode.mostDepth { throw Errno.fileNameTooLong }
     let shared = zip(levels, path).prefix { $0.name == $1 }.count
+    if shared < max(levels.count, path.count) { try replacements.commit() }
     while levels.count > shared, let level = levels.popLast() {
       if let member = level.member { try level.inode.takeAttributes(of: member, owner: owner(of: member)) }
     }

@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import Synchronization
 import Testing
 
 @testable import FileCopy
@@ -133,6 +134,29 @@ struct FileCopyTests {
       })
     }
     #expect(try await words("tail -qn1 root/to/src/[ac]") == "99999 99999")
+  }
+
+  @Test func manyFilesAreFlushedTogetherBeforeTheyReplaceTheOldOnes() async throws {
+    try await scratch.shell(
+      """
+      cd root; mkdir many to/many; for n in $(seq 300); do echo new >many/$n; echo old >to/many/$n; done
+      touch -d 2020-01-01 many
+      """)
+    let oldFiles = Mutex<[Int]>([])
+    let base = "\(scratch.base)/root/to/many"
+    let destination = CopyDestination(path: "/to", sourceName: "many")
+    try await TreeExtractor.extract(archive("many"), to: destination, in: root, ownership: .archive) { _ in
+      let count = try (1...300).count { try String(contentsOfFile: "\(base)/\($0)", encoding: .utf8) == "old\n" }
+      oldFiles.withLock { $0.append(count) }
+    }
+    #expect(oldFiles.withLock { $0 } == [300, 44, 0])
+    #expect(try await words("cd root/to; diff -r many ../many; date -r many +%Y") == "2020")
+  }
+
+  @Test func aHardLinkRefersToTheNewFileThatReplacesAnOldOne() async throws {
+    try await scratch.shell("cd root; ln src/a src/c; mkdir to/src; echo old | tee to/src/a >to/src/c")
+    try await unpack(archive("src"), name: "src")
+    #expect(try await words("cd root/to/src; cat a c; stat -c %h a") == "new new 2")
   }
 
   @Test func aFileThatShrinksFailsTheCopy() async throws {
