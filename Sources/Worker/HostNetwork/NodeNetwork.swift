@@ -64,12 +64,13 @@ package final class NodeNetwork: Sendable {
   }
 
   /// Removes the container's ports, link, address and namespace. Parts that are already gone are skipped.
-  package func detach(_ id: String) async throws {
+  /// - Parameter mayHaveUDPPorts: false spares a scan of the connection tracking table.
+  package func detach(_ id: String, mayHaveUDPPorts: Bool = true) async throws {
     try await firewall.withdraw(id)
     await firewall.reservePorts(of: nil, for: id)
     let (address, path) = (addresses[id], namespacePath(id))
     await keeper.forget(path)
-    if let address { await UDPFlows.forget(to: address.description) }
+    if mayHaveUDPPorts, let address { await UDPFlows.forget(to: address.description) }
     let exists = FileManager.default.fileExists(atPath: path)
     let isMounted = NetworkNamespace.isMounted(at: path)
     try await offloaded { [links] in try links.remove(address, from: isMounted ? path : nil) }

@@ -10,9 +10,11 @@ extension ClusterNode {
       description.hostname == String(nulTerminated: buffer)
     else { return false }
     let addresses = description.underlay?.addresses ?? []
-    let own = ((try? System.enumerateDevices()) ?? []).compactMap { $0.address?.ipAddress }
-    return addresses.isEmpty || addresses.contains(where: own.contains)
+    return addresses.isEmpty || addresses.contains(where: Self.ownAddresses.contains)
   }
+
+  /// Read once for a command, because each container adds an interface to the list.
+  private static let ownAddresses = ((try? System.enumerateDevices()) ?? []).compactMap { $0.address?.ipAddress }
 }
 
 extension [ClusterNode] {

@@ -20,9 +20,10 @@ struct TrackedFlow {
 
   var isTranslated: Bool { original.source != reply.destination || original.destination != reply.source }
 
-  static func all() async throws -> [TrackedFlow] {
+  /// - Parameter filter: options of conntrack(8).
+  static func all(_ filter: [String] = []) async throws -> [TrackedFlow] {
     // The output limit is large enough for the kernel's default maximum of 262,144 conntrack entries.
-    let listing = try await Tool.run("conntrack", ["-L", "-f", "ipv4"], outputLimit: 1 << 27)
+    let listing = try await Tool.run("conntrack", ["-L", "-f", "ipv4"] + filter, outputLimit: 1 << 27)
     guard listing.succeeded else { throw WarrenError(.internalError, "conntrack failed: \(listing.errors.trimmed)") }
     return try await offloaded { listing.output.split(separator: "\n").compactMap(TrackedFlow.init) }
   }

@@ -21,6 +21,15 @@ package enum UDPFlows {
       await delete(["--orig-dst", "\(all)"])
       departed.removeAll { all.contains($0.virtualIP) }
     }
+    // Most services have no UDP client, so one listing spares several deletions.
+    if departed.count(where: { all.contains($0.virtualIP) }) > 1,
+      let flows = try? await TrackedFlow.all(["-p", "udp", "--orig-dst", "\(all)"])
+    {
+      departed.removeAll { virtualIP, backend in
+        all.contains(virtualIP)
+          && !flows.contains { $0.original.destination == virtualIP && $0.reply.source == backend }
+      }
+    }
     for (virtualIP, backend) in departed { await delete(["--orig-dst", "\(virtualIP)", "--reply-src", "\(backend)"]) }
   }
 

@@ -38,6 +38,9 @@ package struct NetworkReconciler: NodeReconciler {
   private let logger: Logger
   /// The containers whose ports were already published in the `.starting` stage.
   private let publishedEarly = NIOLockedValueBox<Set<String>>([])
+  /// The containers without a UDP port that this process has created. The only UDP flows that the kernel translates to
+  /// them go through a virtual IP, and `NodeFirewall` deletes those when the container leaves it.
+  private let withoutUDPPorts = NIOLockedValueBox<Set<String>>([])
   /// A stream that finishes when startup recovery is complete, which is at the end of the first `sweep`.
   private let recovery = AsyncStream<Never>.makeStream()
 
@@ -119,6 +122,9 @@ package struct NetworkReconciler: NodeReconciler {
     // Only the namespace and the files must exist before the process is created. The address is set up concurrently,
     // while runc works.
     try await network.makeNamespace(container.id)
+    if !spec.ports.contains(where: { $0.transport == .udp }) {
+      withoutUDPPorts.withLockedValue { _ = $0.insert(container.id) }
+    }
     await network.firewall.reservePorts(of: container.task, for: container.id)
     async let connected = connect(container, progress: request.progress)
     // Write the files after the namespace exists: `renewNameServers` assumes that a container with files but no
@@ -169,7 +175,8 @@ package struct NetworkReconciler: NodeReconciler {
 
   package func release(_ containerID: String) async throws {
     await network.firewall.reservePorts(of: nil, for: containerID)
-    if network.isAttached(containerID) { try await network.detach(containerID) }
+    let mayHaveUDPPorts = withoutUDPPorts.withLockedValue { $0.remove(containerID) == nil }
+    if network.isAttached(containerID) { try await network.detach(containerID, mayHaveUDPPorts: mayHaveUDPPorts) }
     try files.directories.remove(containerID)
   }
 

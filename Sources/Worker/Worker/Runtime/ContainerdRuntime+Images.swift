@@ -9,7 +9,14 @@ extension ContainerdRuntime {
   ) async throws -> ContainerImage {
     let image = try await fetchImage(for: container, login: login, progress: progress)
     let recipe = baseRecipe(container, image)
-    return ContainerImage(image) { try await containerStore.withImageDirectory($0, of: recipe, $1) }
+    return ContainerImage(image) { path, body in
+      let key = "\(image.digest) \(path)"
+      if missingDirectories.withLockedValue({ $0.contains(key) }) { return try await body(nil) }
+      try await containerStore.withImageDirectory(path, of: recipe) { directory in
+        if directory == nil { missingDirectories.withLockedValue { $0 = $0.count < 1000 ? $0.union([key]) : [key] } }
+        try await body(directory)
+      }
+    }
   }
 
   package func fetch(_ request: ImageRequest, for service: ServiceID, login: RegistryLogin?) async throws {

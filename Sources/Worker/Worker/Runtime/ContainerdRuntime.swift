@@ -40,6 +40,9 @@ package struct ContainerdRuntime: ContainerRuntime {
   let attachments = Attachments()
   /// Each service's last image that was fetched ahead of an update, until the task that it is for asks for it.
   let prefetched = NIOLockedValueBox<[ServiceID: (revision: UInt64, image: PreparedImage)]>([:])
+  /// The directories that images are known to lack, as `DIGEST PATH`. Looking for one costs a snapshot, and is repeated
+  /// at each start while its volume is empty.
+  let missingDirectories = NIOLockedValueBox<Set<String>>([])
   /// Limits how many health check commands start at once. Each start runs runc, and hundreds of them would starve
   /// containerd.
   let checkStarts = Gate(limit: 4)
