@@ -9,6 +9,11 @@ report() {
 }
 # compare WHAT FUNCTION REFERENCE: medians of trials in turns.
 compare() {
-  for _ in $(seq "$TRIALS"); do echo "$($2) $($3)"; done >"$MACHINE/trials"
+  local ours other
+  for _ in $(seq "$TRIALS"); do
+    ours=$($2)
+    other=$($3)
+    echo "$ours $other"
+  done >"$MACHINE/trials"
   report "$1" "$(cut -d' ' -f1 "$MACHINE/trials" | median)" "$(cut -d' ' -f2 "$MACHINE/trials" | median)"
 }
