@@ -159,7 +159,7 @@ let package = Package(
     library(
       "Support/ImageArchives", ["ChildProcess", "ClusterModel", "OCI", .asyncAlgorithms, .crypto, .nioCore], small),
     .target(name: "CLogWriter", path: "Sources/Support/CLogWriter"),
-    library("Support/LogFiles", ["CLinux", "CLogWriter", "ClusterModel"], small),
+    library("Support/LogFiles", ["CLinux", "CLogWriter", "ClusterModel"]),
     library("Support/Listeners", ["ClusterModel", .nioCore, .nioPosix]),
     library("Support/HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("Support/ProgramSupport", ["ClusterModel"]),

@@ -61,7 +61,8 @@ package final class ManagerReach: Sendable {
         config.channelDebuggingCallbacks.onCreateTCPConnection = { [fallback, failures, traffic] channel in
           channel.eventLoop.makeCompletedFuture {
             let handler = PortFallback.Handler(fallback, failures: failures)
-            try channel.pipeline.syncOperations.addHandlers([handler, HandshakeTurn.Handler(turn)], position: .first)
+            try channel.pipeline.syncOperations.addHandlers(
+              [handler, HandshakeTurn.Handler(turn), FrameBoundary()], position: .first)
             try tls.secure(channel, failures: failures)
             try channel.pipeline.syncOperations.addHandler(StallWatch(), position: .first)
             try traffic.observe(channel)

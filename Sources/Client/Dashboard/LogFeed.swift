@@ -47,13 +47,11 @@ struct LogFeed: Sendable {
       $0.follow = true
       if let time { $0.since = (time + .nanoseconds(1)).wire } else { $0.tail = Self.tail }
     }
-    await read(request) { await parts.send("log", try $0.json()) }
-  }
-
-  private func read(
-    _ request: Warren_V1_ServiceLogsRequest, onEntry: @escaping @Sendable (Warren_V1_LogEntry) async throws -> Void
-  ) async {
-    let subscription = LogSubscription(onEntry: onEntry) { await parts.fail("logs", WarrenError(.unavailable, $0)) }
+    let subscription = LogSubscription { entries in
+      for entry in entries { await parts.send("log", try entry.json()) }
+    } onNote: {
+      await parts.fail("logs", WarrenError(.unavailable, $0))
+    }
     do { try await subscription.run(request, .defaults, connect: connect) } catch { await parts.fail("logs", error) }
   }
 }

@@ -100,16 +100,19 @@ struct LogPages: Sendable {
   private func read(_ request: Warren_V1_ServiceLogsRequest, of service: String, take: Take?) async throws -> Page {
     var request = request
     request.service = service
+    request.acceptsBatches = true
     return try await client.stream { [request] stub in
       try await stub.serviceLogs(request) { response in
         var page = Page()
         do {
-          for try await line in response.messages where !line.taskID.isEmpty {
-            guard let take else {
-              page.lines.append(line)
-              continue
+          for try await message in response.messages {
+            for line in try message.entries() where !line.taskID.isEmpty {
+              guard let take else {
+                page.lines.append(line)
+                continue
+              }
+              if !take(&page.lines, line) { return page }
             }
-            if !take(&page.lines, line) { break }
           }
         } catch let error as RPCError where error.code == .unavailable {
           // The manager names a node that is away after the lines of the others.

@@ -184,7 +184,8 @@ package struct APIServer: Service {
           channel.eventLoop.makeCompletedFuture {
             try channel.pipeline.syncOperations.addHandler(ControlFrameFlush(), position: .first)
             if isStopping() { throw ManagerAPI.stopping }
-            try channel.pipeline.syncOperations.addHandler(PingShield(server: true), position: .first)
+            try channel.pipeline.syncOperations.addHandlers(
+              [PingShield(server: true), FrameBoundary(server: true)], position: .first)
             try network?.gate.secure(channel)
           }
         }

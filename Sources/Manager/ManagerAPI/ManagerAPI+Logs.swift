@@ -22,17 +22,18 @@ extension ManagerAPI {
       follow: request.follow, tail: request.hasTail ? Int(request.tail) : nil,
       since: request.hasSince ? Timestamp(wire: request.since) : nil,
       until: request.hasUntil && !request.follow ? Timestamp(wire: request.until) : nil)
+    let output = LogOutput(response: response, acceptsBatches: request.acceptsBatches)
     _ = try await currentView()
     try await context.whileConnected {
       let (view, changes) = store.watch([.task, .service])
       if request.service.isEmpty {
         let task = try view.findTask(request.task)
-        return try await send(task, query, to: response)
+        return try await send(task, query, to: output)
       }
       let service = try view.findService(request.service)
       let tasks = Self.readable(view.tasksAndRuns(ofService: service.id)).sorted(on: \.listingKey)
       _ = consume view
-      let history = try await sendHistory(of: tasks, query, to: response)
+      let history = try await sendHistory(of: tasks, query, to: output)
       // Report unreachable nodes last, so that the client still gets the lines from the reachable nodes.
       for (_, absence) in history.absences.sorted(on: \.key) {
         if !query.follow { throw absence }
@@ -40,7 +41,7 @@ extension ManagerAPI {
       }
       if !query.follow { return }
       let rest: @Sendable () async throws -> Void = {
-        try await follow(service, tasks, after: history, query, changes, to: response)
+        try await follow(service, tasks, after: history, query, changes, to: output)
       }
       if history.absences.isEmpty { return try await rest() }
       try await withCancellation(when: { try await comeback(of: Set(history.absences.keys)) }, rest)
@@ -61,7 +62,8 @@ extension ManagerAPI {
     }
   }
 
-  private func lines(of task: ClusterTask, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error> {
+  private func lines(of task: ClusterTask, _ query: LogQuery) async throws -> AsyncThrowingStream<[LogLine], any Error>
+  {
     guard let node = task.nodeID else {
       throw WarrenError(
         .failedPrecondition,
@@ -72,18 +74,31 @@ extension ManagerAPI {
   }
 
   private func send(
-    _ task: ClusterTask, _ query: LogQuery, after last: LogMark? = nil, to response: RPCWriter<Warren_V1_LogEntry>
+    _ task: ClusterTask, _ query: LogQuery, after last: LogMark? = nil, to output: LogOutput
   ) async throws {
+    let origin = LogOrigin(task)
     var repeated = last
-    for try await line in try await lines(of: task, query) {
-      // A line without a time is a notice from the node, not output of the task.
-      guard line.at != .epoch else {
-        try await response.write(line.wire)
-        continue
+    for try await lines in try await lines(of: task, query) {
+      var batch = LogBatch()
+      for line in lines {
+        // A line without a time is a notice from the node, not output of the task.
+        if line.at == .epoch {
+          batch.append(line)
+        } else if repeated?.covers(line.at) != true {
+          repeated = nil
+          batch.append(line, of: origin)
+        }
       }
-      if repeated?.covers(line.at) == true { continue }
-      repeated = nil
-      try await response.write(line.wire(of: task))
+      try await output.write(batch)
+    }
+  }
+
+  private struct LogOutput {
+    let response: RPCWriter<Warren_V1_LogEntry>
+    let acceptsBatches: Bool
+
+    func write(_ batch: LogBatch) async throws {
+      for message in try batch.messages(acceptsBatches: acceptsBatches) { try await response.write(message) }
     }
   }
 
@@ -96,10 +111,10 @@ extension ManagerAPI {
     var absences: [NodeID: WarrenError] = [:]
   }
 
-  private func sendHistory(of tasks: [ClusterTask], _ query: LogQuery, to response: RPCWriter<Warren_V1_LogEntry>)
+  private func sendHistory(of tasks: [ClusterTask], _ query: LogQuery, to output: LogOutput)
     async throws -> History
   {
-    var merge = LogMerge()
+    var merge = LogMerge(isTail: query.tail != nil)
     var history = History()
     var past = query
     past.follow = false
@@ -113,12 +128,8 @@ extension ManagerAPI {
         if task.isMeantToRun, let node = task.nodeID, history.absences[node] == nil { history.absences[node] = error }
       }
     }
-    while let (task, line) = try await merge.next() {
-      try await response.write(line.wire(of: task))
-      if history.last[task.id]?.advance(to: line.at) == nil {
-        history.last[task.id] = LogMark(at: line.at, isTail: query.tail != nil)
-      }
-    }
+    while let batch = try await merge.next() { try await output.write(batch) }
+    history.last = merge.last
     return history
   }
 
@@ -139,14 +150,14 @@ extension ManagerAPI {
   /// Streams new lines until the service and its tasks are gone.
   private func follow(
     _ service: ClusterService, _ tasks: [ClusterTask], after history: History, _ query: LogQuery, _ changes: StoreWatch,
-    to response: RPCWriter<Warren_V1_LogEntry>
+    to output: LogOutput
   ) async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
       func start(_ task: ClusterTask, tail: Int? = nil) {
         let last = history.last[task.id]
         let query = LogQuery(follow: true, tail: tail, since: last?.at ?? query.since)
         group.addTask {
-          do { _ = try await unlessMissing { try await send(task, query, after: last, to: response) } } catch {
+          do { _ = try await unlessMissing { try await send(task, query, after: last, to: output) } } catch {
             // Make the loop below fail, which fails the call, so that a task's lines never go missing silently.
             changes.finish(throwing: error)
             throw error

@@ -53,8 +53,14 @@ extension ManagerAPI {
   package func getOperation(
     request: Warren_V1_GetOperationRequest, context: ServerContext
   ) async throws -> Warren_V1_GetOperationResponse {
-    let operation = try await currentView().findOperation(request.id)
-    return .with { $0.operation = answer(operation) }
+    var operation = try await currentView().findOperation(request.id)
+    if request.hasWait, !operation.isFinished {
+      _ = try? await withDeadline(min(Duration(wire: request.wait), .seconds(1))) { [store, id = operation.id] in
+        await store.until([.operation]) { $0.operation(id)?.isFinished ?? true }
+      }
+      operation = store.view.operation(operation.id) ?? operation
+    }
+    return .with { [operation] in $0.operation = answer(operation) }
   }
 
   package func listOperations(

@@ -36,7 +36,7 @@ extension ManagerAPI {
     var response = Warren_V1_StartRestoreResponse()
     response.findings = plan?.findings.map(\.wire) ?? []
     if restore.rollback != nil {
-      response.findings += RollbackLimits.findings(ofStack: restore.name, in: view).map(\.wire)
+      response.findings += RollbackLimits.findings(ofStack: restore.name, withData: true, in: view).map(\.wire)
     }
     response.choices = plan?.choices.mapValues(\.rawValue) ?? [:]
     if request.dryRun { return response }

@@ -31,7 +31,6 @@ package enum Daemon {
         try await detach(command, invocation, logger: logger)
       }
     }
-    Memory.prepare()
     OpenFiles.raiseLimit()
     SystemdNotifier.prepare()
     // systemd does not set HOME, and credential helpers keep their state there.

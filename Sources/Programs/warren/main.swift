@@ -8,4 +8,5 @@ import WarrenCommands
 if let code = ClusterResolver.run(CommandLine.arguments) { exit(code) }
 if let code = PortRelay.run(CommandLine.arguments) { exit(code) }
 if let code = await DashboardProcess.run(CommandLine.arguments) { exit(code) }
+Memory.prepare()
 await WarrenMain.run(CommandLine.arguments)

@@ -338,3 +338,14 @@ int clinux_open_namespace_root(int pid) {
   close(namespace);
   return failure == 0 ? (int)(intptr_t)result : -failure;
 }
+
+int clinux_enlarge_pipe(int descriptor, int bytes) {
+  fcntl(descriptor, F_SETPIPE_SZ, bytes);
+  return fcntl(descriptor, F_GETPIPE_SZ);
+}
+
+int clinux_unread_bytes(int descriptor) {
+  int bytes = 0;
+  ioctl(descriptor, FIONREAD, &bytes);
+  return bytes;
+}

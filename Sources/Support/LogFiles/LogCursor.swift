@@ -18,6 +18,7 @@ actor LogCursor {
 
   private var started = false
   private var ending = false
+  private var isPastUntil = false
   private var descriptor: Int32 = -1
   private var inode: UInt64 = 0
   /// The bytes that were read but do not yet form a whole record.
@@ -25,6 +26,8 @@ actor LogCursor {
   private var partial: [LogLine.Stream: LogLine] = [:]
   /// The time of the last record that was read.
   private var newest = Timestamp.epoch
+  private var parsed: [LogLine] = []
+  /// The rest of the batch from which `next` takes its lines.
   private var lines: ArraySlice<LogLine> = []
   private var backoff = ExponentialBackoff(.milliseconds(20)...(.milliseconds(250)))
 
@@ -39,16 +42,28 @@ actor LogCursor {
   }
 
   func next() async throws -> LogLine? {
+    if lines.isEmpty { lines = ArraySlice(try await nextBatch() ?? []) }
+    return lines.popFirst()
+  }
+
+  /// The lines of the next chunk that has any; nil at the end of the log.
+  func nextBatch() async throws -> [LogLine]? {
+    guard !isPastUntil, let batch = try await readLines() else { return nil }
+    guard let until = query.until, let end = batch.firstIndex(where: { $0.at >= until }) else { return batch }
+    isPastUntil = true
+    return end == 0 ? nil : Array(batch[..<end])
+  }
+
+  private func readLines() async throws -> [LogLine]? {
     if !started {
       started = true
       start()
     }
-    while true {
-      if let line = lines.popFirst() { return query.until.map { line.at < $0 } == false ? nil : line }
+    while parsed.isEmpty {
       if readChunk() || openNext() {
         backoff.reset()
       } else if !query.follow || ending {
-        return takePartial().flatMap { line in query.until.map { line.at < $0 } == false ? nil : line }
+        return takePartial().map { [$0] }
       } else if await finished() {
         // Make one more pass, to read what the container wrote just before it finished.
         ending = true
@@ -56,6 +71,7 @@ actor LogCursor {
         try await Task.sleep(for: backoff.next())
       }
     }
+    return exchange(&parsed, with: [])
   }
 
   /// Seeks to the last `query.tail` lines, or else near `query.since`. Without either, `openNext` starts at the oldest
@@ -85,14 +101,25 @@ actor LogCursor {
   /// - Returns: whether there was something to read.
   private func readChunk() -> Bool {
     guard descriptor >= 0 else { return false }
-    var buffer = [UInt8](repeating: 0, count: Self.chunk)
-    let count = read(descriptor, &buffer, Self.chunk)
-    guard count > 0 else { return false }
-    unparsed += buffer[..<count]
-    guard let end = unparsed.lastIndex(of: UInt8(ascii: "\n")) else { return true }
-    lines = ArraySlice(unparsed[..<end].split(separator: UInt8(ascii: "\n")).compactMap { LogRecord($0).flatMap(join) })
-    unparsed.removeSubrange(...end)
+    let chunk = [UInt8](unsafeUninitializedCapacity: Self.chunk) { buffer, count in
+      count = max(0, read(descriptor, buffer.baseAddress, Self.chunk))
+    }
+    if chunk.isEmpty { return false }
+    var rest = (unparsed + chunk)[...]
+    while let end = Self.endOfRecord(in: rest) {
+      if let line = LogRecord(rest[..<end]).flatMap(join) { parsed.append(line) }
+      rest = rest[(end + 1)...]
+    }
+    unparsed = Array(rest)
     return true
+  }
+
+  /// The index of the first line feed. memchr(3) is many times faster than `firstIndex`.
+  private static func endOfRecord(in bytes: ArraySlice<UInt8>) -> Int? {
+    bytes.withUnsafeBytes { buffer in
+      guard let start = buffer.baseAddress, let found = memchr(start, 0x0A, buffer.count) else { return nil }
+      return bytes.startIndex + start.distance(to: found)
+    }
   }
 
   /// Moves on to the next file if the current one has been rotated. Returns whether there may be more to read.
@@ -103,15 +130,16 @@ actor LogCursor {
     // The file may have grown between the last read and its rotation.
     if readChunk() { return true }
     let current = files.firstIndex { descriptor >= 0 && $0.inode == inode }
-    if query.follow, descriptor >= 0, current == nil { lines = [Self.gapNotice] }
+    if query.follow, descriptor >= 0, current == nil { parsed = [Self.gapNotice] }
     return files[(current.map { $0 + 1 } ?? 0)...].contains { open($0.inode) }
   }
 
   private func join(_ record: LogRecord) -> LogLine? {
-    var line = partial.removeValue(forKey: record.stream) ?? LogLine(at: record.at, stream: record.stream, bytes: [])
-    line.bytes += record.bytes
     // A line gets the time of its last record, so that a reader that resumes from this time sees no line twice.
-    line.at = record.at
+    var line = LogLine(at: record.at, stream: record.stream, bytes: record.bytes)
+    if !partial.isEmpty, let start = partial.removeValue(forKey: record.stream) {
+      line.bytes = start.bytes + line.bytes
+    }
     newest = record.at
     guard record.isComplete || line.bytes.count >= Self.mostJoinedBytes else {
       partial[record.stream] = line

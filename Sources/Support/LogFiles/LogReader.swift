@@ -15,4 +15,12 @@ package struct LogReader: Sendable {
     let cursor = LogCursor(directory: directory, query: query, finished: finished)
     return AsyncThrowingStream { try await cursor.next() }
   }
+
+  /// Returns the same lines as `lines`, in batches of those that are at hand. That is much faster for a large log.
+  package func batches(
+    _ query: LogQuery, finished: @escaping @Sendable () async -> Bool = { false }
+  ) -> AsyncThrowingStream<[LogLine], any Error> {
+    let cursor = LogCursor(directory: directory, query: query, finished: finished)
+    return AsyncThrowingStream { try await cursor.nextBatch() }
+  }
 }

@@ -10,22 +10,21 @@ struct LogRecord: Hashable {
 
   /// - Parameter line: one line, without its line feed.
   /// - Returns: nil if the line is not a record, as when a power failure has truncated or zeroed it.
-  init?(_ line: some RandomAccessCollection<UInt8>) {
-    let line = Array(line)
-    guard line.count >= LOG_HEADER_LENGTH, let at = Timestamp(logText: line[..<30]), line[30] == UInt8(ascii: " "),
-      line[37] == UInt8(ascii: " "), line[39] == UInt8(ascii: " ")
+  init?(_ line: ArraySlice<UInt8>) {
+    let start = line.startIndex
+    guard line.count >= LOG_HEADER_LENGTH, let at = Timestamp(logText: line[..<(start + 30)]),
+      line[start + 39] == UInt8(ascii: " ")
     else { return nil }
-    switch line[31..<37] {
-    case ArraySlice("stdout".utf8): stream = .stdout
-    case ArraySlice("stderr".utf8): stream = .stderr
-    default: return nil
-    }
-    switch line[LOG_TAG_OFFSET] {
+    let name = line[(start + 30)..<(start + LOG_TAG_OFFSET)]
+    let isOutput = name.elementsEqual(" stdout ".utf8)
+    guard isOutput || name.elementsEqual(" stderr ".utf8) else { return nil }
+    switch line[start + LOG_TAG_OFFSET] {
     case UInt8(ascii: "F"): isComplete = true
     case UInt8(ascii: "P"): isComplete = false
     default: return nil
     }
     self.at = at
-    bytes = Array(line[LOG_HEADER_LENGTH...])
+    stream = isOutput ? .stdout : .stderr
+    bytes = Array(line[(start + LOG_HEADER_LENGTH)...])
   }
 }

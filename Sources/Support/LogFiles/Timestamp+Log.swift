@@ -3,16 +3,16 @@ import ClusterModel
 extension Timestamp {
   /// Parses a record's time, which always has the form `2026-01-31T23:59:59.123456789Z`.
   init?(logText text: ArraySlice<UInt8>) {
-    let text = Array(text)
-    guard text.count == 30 else { return nil }
-    for (index, separator) in [(4, "-"), (7, "-"), (10, "T"), (13, ":"), (16, ":"), (19, "."), (29, "Z")]
-      as [(Int, Character)]
-    {
-      guard text[index] == separator.asciiValue else { return nil }
+    func has(_ separator: Unicode.Scalar, at offset: Int) -> Bool {
+      text[text.startIndex + offset] == UInt8(ascii: separator)
     }
-    func number(_ range: Range<Int>) -> Int64? {
+    guard text.count == 30, has("-", at: 4), has("-", at: 7), has("T", at: 10), has(":", at: 13), has(":", at: 16),
+      has(".", at: 19), has("Z", at: 29)
+    else { return nil }
+    func number(_ offsets: Range<Int>) -> Int64? {
       var value: Int64 = 0
-      for byte in text[range] {
+      for offset in offsets {
+        let byte = text[text.startIndex + offset]
         guard (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) else { return nil }
         value = value * 10 + Int64(byte - UInt8(ascii: "0"))
       }

@@ -4,7 +4,7 @@ import NIOCore
 
 /// The logs and statistics of a node's containers.
 package struct ContainerMonitor: Sendable {
-  package typealias Logs = @Sendable (TaskID, LogQuery) -> AsyncThrowingStream<LogLine, any Error>
+  package typealias Logs = @Sendable (TaskID, LogQuery) -> AsyncThrowingStream<[LogLine], any Error>
   /// Returns a container's resource usage; nil if the container has ended.
   package typealias Usage = @Sendable (TaskID) async -> ResourceUsage?
 
@@ -18,10 +18,11 @@ package struct ContainerMonitor: Sendable {
 
   func body(of request: LogRequest, for task: TaskID) -> ResponseBody {
     ResponseBody { writer in
-      for try await line in logs(task, request.query) {
-        if let until = request.until, line.at > until { break }
-        let frame = request.frame(line)
-        if !frame.isEmpty { try await writer.write(ByteBuffer(bytes: frame)) }
+      for try await lines in logs(task, request.query) {
+        let wanted = lines.prefix { line in request.until.map { line.at <= $0 } ?? true }
+        let frames = wanted.flatMap(request.frame)
+        if !frames.isEmpty { try await writer.write(ByteBuffer(bytes: frames)) }
+        if wanted.count < lines.count { break }
       }
       try await writer.finish(nil)
     }

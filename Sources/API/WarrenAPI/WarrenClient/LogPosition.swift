@@ -30,8 +30,10 @@ final class LogPosition: Sendable {
   func advance(to entry: Warren_V1_LogEntry) -> Bool {
     let (task, time) = (entry.taskID, Timestamp(wire: entry.at))
     return state.withLock { state in
-      if state.repeated[task]?.covers(time) == true { return false }
-      state.repeated[task] = nil
+      if !state.repeated.isEmpty {
+        if state.repeated[task]?.covers(time) == true { return false }
+        state.repeated[task] = nil
+      }
       if state.last[task]?.advance(to: time) == nil { state.last[task] = LogMark(at: time, isTail: isTail) }
       return true
     }

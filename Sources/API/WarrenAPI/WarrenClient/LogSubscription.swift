@@ -7,7 +7,8 @@ package struct LogSubscription: Sendable {
   /// A function that connects to the cluster and calls `body` with the client.
   package typealias Connect = @Sendable (_ body: (WarrenClient) async throws -> Void) async throws -> Void
 
-  let onEntry: @Sendable (Warren_V1_LogEntry) async throws -> Void
+  /// Receives the lines that arrived together.
+  let onEntries: @Sendable ([Warren_V1_LogEntry]) async throws -> Void
   /// Receives notes that explain why lines are missing.
   let onNote: @Sendable (String) async -> Void
 
@@ -16,15 +17,17 @@ package struct LogSubscription: Sendable {
   private static let brief = Duration.seconds(5)
 
   package init(
-    onEntry: @escaping @Sendable (Warren_V1_LogEntry) async throws -> Void,
+    onEntries: @escaping @Sendable ([Warren_V1_LogEntry]) async throws -> Void,
     onNote: @escaping @Sendable (String) async -> Void
   ) {
-    self.onEntry = onEntry
+    self.onEntries = onEntries
     self.onNote = onNote
   }
 
   /// Streams the logs. With `follow`, it reconnects after a restart of the daemon.
   package func run(_ request: Warren_V1_ServiceLogsRequest, _ options: CallOptions, connect: Connect) async throws {
+    var request = request
+    request.acceptsBatches = true
     let position = LogPosition(isTail: request.hasTail)
     while true {
       let begun = ContinuousClock.now
@@ -49,13 +52,13 @@ package struct LogSubscription: Sendable {
       try await stub.serviceLogs(request, options: options) { response in
         // The reconnect timeout counts from the last contact, so record that contact when the stream ends.
         defer { if case .success = response.accepted { position.hear() } }
-        for try await entry in response.messages {
-          if entry.taskID.isEmpty {
+        for try await message in response.messages {
+          let entries = try message.entries()
+          for entry in entries where entry.taskID.isEmpty {
             await note(String(decoding: entry.line, as: UTF8.self), position)
-            continue
           }
-          guard position.advance(to: entry) else { continue }
-          try await onEntry(entry)
+          let new = entries.filter { !$0.taskID.isEmpty && position.advance(to: $0) }
+          if !new.isEmpty { try await onEntries(new) }
         }
       }
     }

@@ -2,6 +2,7 @@ import ClusterModel
 package import GRPCCore
 import SwiftProtobuf
 import Synchronization
+import WarrenProto
 
 /// Refuses an oversized message before it is sent, because a manager would close the stream without an error status.
 package struct RequestLimit: ClientInterceptor {
@@ -34,6 +35,9 @@ package struct RequestLimit: ClientInterceptor {
   }
 
   private static func refusal(of message: some Sendable, method: String) -> RPCError? {
+    // Measuring a message means encoding it. These carry most of the bytes that a client sends, in small pieces.
+    if case .chunk? = (message as? Warren_V1_CopyToTaskRequest)?.input { return nil }
+    if case .stdin? = (message as? Warren_V1_ExecRequest)?.input { return nil }
     guard let message = message as? any SwiftProtobuf.Message, let bytes = try? message.serializedBytes() as [UInt8]
     else { return nil }
     let size = bytes.count

@@ -63,8 +63,15 @@ extension WarrenClient {
     return try await call(needing: .resilience) { try await $0.startUpdate(request, options: options) }.operation
   }
 
-  package func operation(_ id: String, _ options: CallOptions) async throws -> Warren_V1_Operation {
-    try await call(needing: .operations) { try await $0.getOperation(.with { $0.id = id }, options: options) }.operation
+  /// - Parameter wait: how long the manager may wait for the operation to finish before it answers.
+  package func operation(_ id: String, wait: Duration? = nil, _ options: CallOptions) async throws
+    -> Warren_V1_Operation
+  {
+    let request = Warren_V1_GetOperationRequest.with {
+      $0.id = id
+      if let wait { $0.wait = wait.wire }
+    }
+    return try await call(needing: .operations) { try await $0.getOperation(request, options: options) }.operation
   }
 
   package func cancelOperation(_ id: String, _ options: CallOptions) async throws -> Warren_V1_Operation {

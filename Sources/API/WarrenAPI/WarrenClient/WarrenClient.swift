@@ -3,6 +3,7 @@ package import ClusterTLS
 import GRPCCore
 package import GRPCNIOTransportHTTP2Posix
 import GRPCSupport
+import NIOCore
 import NIOPosix
 package import WarrenProto
 
@@ -65,6 +66,11 @@ package struct WarrenClient: Sendable {
         config.backoff.initial = backoff.lowerBound
         config.backoff.max = backoff.upperBound
         config.channelDebuggingCallbacks.onCreateHTTP2Stream = ClosedStreamGuard.install
+        config.channelDebuggingCallbacks.onCreateTCPConnection = { channel in
+          channel.eventLoop.makeCompletedFuture {
+            try channel.pipeline.syncOperations.addHandler(FrameBoundary(), position: .first)
+          }
+        }
       },
       serviceConfig: .warren, eventLoopGroup: executor.loop)
   }

@@ -17,14 +17,4 @@ extension LogLine {
       $0.line = Data(bytes)
     }
   }
-
-  /// The line as a message that identifies its task.
-  package func wire(of task: ClusterTask) -> Warren_V1_LogEntry {
-    var message = wire
-    message.taskID = task.id.rawValue
-    message.serviceName = task.serviceName
-    message.slot = UInt32(clamping: task.slot)
-    message.nodeID = task.nodeID?.rawValue ?? ""
-    return message
-  }
 }

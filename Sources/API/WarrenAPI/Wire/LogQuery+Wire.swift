@@ -14,6 +14,7 @@ extension LogQuery {
     .with {
       $0.task = task.rawValue
       $0.follow = follow
+      $0.acceptsBatches = true
       if let tail { $0.tail = UInt32(clamping: tail) }
       if let since { $0.since = since.wire }
       if let until { $0.until = until.wire }

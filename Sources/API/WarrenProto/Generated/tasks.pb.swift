@@ -924,6 +924,9 @@ package nonisolated struct Warren_V1_ServiceLogsRequest: Sendable {
   /// Clears the value of `until`. Subsequent reads from it will return its default value.
   package mutating func clearUntil() {self._until = nil}
 
+  /// see `LogEntry.batch`
+  package var acceptsBatches: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -961,11 +964,66 @@ package nonisolated struct Warren_V1_LogEntry: Sendable {
   /// without its line feed
   package var line: Data = Data()
 
+  /// many entries, in place of the other fields; only if the request accepts batches
+  package var batch: Warren_V1_LogBatch {
+    get {_batch ?? Warren_V1_LogBatch()}
+    set {_batch = newValue}
+  }
+  /// Returns true if `batch` has been explicitly set.
+  package var hasBatch: Bool {self._batch != nil}
+  /// Clears the value of `batch`. Subsequent reads from it will return its default value.
+  package mutating func clearBatch() {self._batch = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _at: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _batch: Warren_V1_LogBatch? = nil
+}
+
+/// Log entries in columns. The first three lists have one element for each entry.
+package nonisolated struct Warren_V1_LogBatch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var sourceIndexes: [UInt32] = []
+
+  package var unixNanoseconds: [Int64] = []
+
+  /// of the lines in `text`
+  package var lengths: [UInt32] = []
+
+  /// the lines, without separators
+  package var text: Data = Data()
+
+  package var sources: [Warren_V1_LogSource] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// The fields of `LogEntry` that many lines share.
+package nonisolated struct Warren_V1_LogSource: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var stream: Warren_V1_LogStream = .unspecified
+
+  package var taskID: String = String()
+
+  package var serviceName: String = String()
+
+  package var slot: UInt32 = 0
+
+  package var nodeID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Warren_V1_TaskStatusUpdate: Sendable {
@@ -2645,7 +2703,7 @@ nonisolated extension Warren_V1_ExitStatus: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceLogsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}task\0\u{1}follow\0\u{1}tail\0\u{1}since\0\u{1}until\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}task\0\u{1}follow\0\u{1}tail\0\u{1}since\0\u{1}until\0\u{3}accepts_batches\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2659,6 +2717,7 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self._tail) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._since) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._until) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.acceptsBatches) }()
       default: break
       }
     }
@@ -2687,6 +2746,9 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
     try { if let v = self._until {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     } }()
+    if self.acceptsBatches != false {
+      try visitor.visitSingularBoolField(value: self.acceptsBatches, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2697,6 +2759,7 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
     if lhs._tail != rhs._tail {return false}
     if lhs._since != rhs._since {return false}
     if lhs._until != rhs._until {return false}
+    if lhs.acceptsBatches != rhs.acceptsBatches {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2704,7 +2767,7 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_LogEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LogEntry"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}at\0\u{1}stream\0\u{3}task_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}line\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}at\0\u{1}stream\0\u{3}task_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}line\0\u{1}batch\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2719,6 +2782,7 @@ nonisolated extension Warren_V1_LogEntry: SwiftProtobuf.Message, SwiftProtobuf._
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.slot) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 7: try { try decoder.decodeSingularBytesField(value: &self.line) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._batch) }()
       default: break
       }
     }
@@ -2750,6 +2814,9 @@ nonisolated extension Warren_V1_LogEntry: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.line.isEmpty {
       try visitor.visitSingularBytesField(value: self.line, fieldNumber: 7)
     }
+    try { if let v = self._batch {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2761,6 +2828,107 @@ nonisolated extension Warren_V1_LogEntry: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.slot != rhs.slot {return false}
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.line != rhs.line {return false}
+    if lhs._batch != rhs._batch {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_LogBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LogBatch"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}source_indexes\0\u{3}unix_nanoseconds\0\u{1}lengths\0\u{1}text\0\u{1}sources\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedUInt32Field(value: &self.sourceIndexes) }()
+      case 2: try { try decoder.decodeRepeatedSFixed64Field(value: &self.unixNanoseconds) }()
+      case 3: try { try decoder.decodeRepeatedUInt32Field(value: &self.lengths) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.text) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.sources) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.sourceIndexes.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.sourceIndexes, fieldNumber: 1)
+    }
+    if !self.unixNanoseconds.isEmpty {
+      try visitor.visitPackedSFixed64Field(value: self.unixNanoseconds, fieldNumber: 2)
+    }
+    if !self.lengths.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.lengths, fieldNumber: 3)
+    }
+    if !self.text.isEmpty {
+      try visitor.visitSingularBytesField(value: self.text, fieldNumber: 4)
+    }
+    if !self.sources.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.sources, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_LogBatch, rhs: Warren_V1_LogBatch) -> Bool {
+    if lhs.sourceIndexes != rhs.sourceIndexes {return false}
+    if lhs.unixNanoseconds != rhs.unixNanoseconds {return false}
+    if lhs.lengths != rhs.lengths {return false}
+    if lhs.text != rhs.text {return false}
+    if lhs.sources != rhs.sources {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_LogSource: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LogSource"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stream\0\u{3}task_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.stream) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.serviceName) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.slot) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.stream != .unspecified {
+      try visitor.visitSingularEnumField(value: self.stream, fieldNumber: 1)
+    }
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 2)
+    }
+    if !self.serviceName.isEmpty {
+      try visitor.visitSingularStringField(value: self.serviceName, fieldNumber: 3)
+    }
+    if self.slot != 0 {
+      try visitor.visitSingularUInt32Field(value: self.slot, fieldNumber: 4)
+    }
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_LogSource, rhs: Warren_V1_LogSource) -> Bool {
+    if lhs.stream != rhs.stream {return false}
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs.serviceName != rhs.serviceName {return false}
+    if lhs.slot != rhs.slot {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

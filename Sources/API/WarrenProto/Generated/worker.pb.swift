@@ -1611,6 +1611,8 @@ package nonisolated struct Warren_V1_LogOperation: Sendable {
   /// Clears the value of `until`. Subsequent reads from it will return its default value.
   package mutating func clearUntil() {self._until = nil}
 
+  package var acceptsBatches: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -5265,7 +5267,7 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_LogOperation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LogOperation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}follow\0\u{1}tail\0\u{1}since\0\u{1}until\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}follow\0\u{1}tail\0\u{1}since\0\u{1}until\0\u{3}accepts_batches\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5278,6 +5280,7 @@ nonisolated extension Warren_V1_LogOperation: SwiftProtobuf.Message, SwiftProtob
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self._tail) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._since) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._until) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.acceptsBatches) }()
       default: break
       }
     }
@@ -5303,6 +5306,9 @@ nonisolated extension Warren_V1_LogOperation: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._until {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
+    if self.acceptsBatches != false {
+      try visitor.visitSingularBoolField(value: self.acceptsBatches, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5312,6 +5318,7 @@ nonisolated extension Warren_V1_LogOperation: SwiftProtobuf.Message, SwiftProtob
     if lhs._tail != rhs._tail {return false}
     if lhs._since != rhs._since {return false}
     if lhs._until != rhs._until {return false}
+    if lhs.acceptsBatches != rhs.acceptsBatches {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

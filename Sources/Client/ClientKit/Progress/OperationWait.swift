@@ -21,6 +21,7 @@ package struct OperationWait {
 
   /// How long to keep retrying while no manager answers. It is long enough for a cluster's only manager to restart.
   private static let outageLimit = Duration.seconds(60)
+  private static let progressInterval = Duration.milliseconds(200)
 
   /// Waits for an operation. Ctrl-C and the timeout end only the wait, not the operation.
   /// - Returns: the finished operation, whatever its result.
@@ -86,7 +87,7 @@ package struct OperationWait {
     let bar = TransferBar(first.subject)
     defer { bar.finish() }
     let clock = ContinuousClock()
-    var backoff = ExponentialBackoff(.milliseconds(10)...(.milliseconds(200)))
+    var nextCall = clock.now
     var lastAnswer = clock.now
     var answer = first
     var printed: Set<String> = []
@@ -98,9 +99,11 @@ package struct OperationWait {
       }
       if operation.isFinished { return operation }
       bar.show(answer.progress, answer.doneBytes, of: answer.totalBytes)
-      try await clock.sleep(for: backoff.next())
+      // This pauses only after an error, or with an older manager, which answers at once.
+      try await clock.sleep(until: nextCall)
+      nextCall = clock.now + Self.progressInterval
       do {
-        answer = try await client.operation(first.id, Self.callOptions)
+        answer = try await client.operation(first.id, wait: Self.progressInterval, Self.callOptions)
         lastAnswer = clock.now
       } catch let error as WarrenError where [.unavailable, .deadlineExceeded].contains(error.code) {
         guard clock.now < lastAnswer + Self.outageLimit else {

@@ -21,9 +21,12 @@ package struct LogPrinter: Sendable {
 
   package func print(_ request: Warren_V1_ServiceLogsRequest, _ options: ClientSettings) async throws {
     if request.follow { Terminal.endWithReader() }
-    try await LogSubscription {
-      if let until, Timestamp(wire: $0.at) > until { return }
-      try Terminal.show(bytes: line($0), to: $0.stream == .stderr && format == .table ? .error : .output)
+    try await LogSubscription { entries in
+      var output = LineBuffer()
+      for entry in entries where until.map({ Timestamp(wire: entry.at) <= $0 }) ?? true {
+        output.append(try line(entry), to: entry.stream == .stderr && format == .table ? .error : .output)
+      }
+      try output.show()
     } onNote: {
       Terminal.note("Note: \($0)")
     }.run(request, options.streamOptions) { try await options.withClient($0) }
@@ -32,8 +35,20 @@ package struct LogPrinter: Sendable {
   /// Formats a log entry. Text output keeps the container's bytes unchanged, since they may not be valid UTF-8.
   func line(_ entry: Warren_V1_LogEntry) throws -> [UInt8] {
     guard format == .table else { return Array(try Output.renderItem(entry, text: "", format: format).utf8) }
-    let task = entry.slot > 0 ? "\(entry.serviceName).\(entry.slot)" : "\(entry.serviceName).\(entry.nodeID)"
-    let start = (prefix ? "\(task) | " : "") + (timestamps ? "\(entry.at.rfc3339) " : "")
-    return Array(start.utf8) + Array(entry.line) + [UInt8(ascii: "\n")]
+    let task = prefix ? "\(entry.serviceName).\(entry.slot > 0 ? String(entry.slot) : entry.nodeID) | " : ""
+    return entry.text(after: task, withTime: timestamps)
+  }
+}
+
+extension Warren_V1_LogEntry {
+  /// The line as it is printed, with its line feed.
+  package func text(after prefix: String, withTime: Bool) -> [UInt8] {
+    var text: [UInt8] = []
+    text.reserveCapacity(prefix.utf8.count + line.count + 32)
+    text += prefix.utf8
+    if withTime { text += "\(at.rfc3339) ".utf8 }
+    line.withUnsafeBytes { text += $0 }
+    text.append(UInt8(ascii: "\n"))
+    return text
   }
 }

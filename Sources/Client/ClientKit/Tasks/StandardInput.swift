@@ -12,7 +12,7 @@ package final class StandardInput: Sendable {
   /// The errno of the read that failed, or 0.
   private let failure = Atomic<Int32>(0)
 
-  init(mostChunks: Int = 8) {
+  init(mostChunks: Int = 4) {
     // Start at 0 and count up, because libdispatch crashes if a semaphore is freed while below its initial value.
     for _ in 0..<mostChunks { room.signal() }
   }
@@ -58,7 +58,7 @@ package final class StandardInput: Sendable {
       DispatchQueue(label: "stdin").async { [self] in
         while true {
           room.wait()
-          let chunk = [UInt8](unsafeUninitializedCapacity: 32 << 10) { buffer, count in
+          let chunk = [UInt8](unsafeUninitializedCapacity: 256 << 10) { buffer, count in
             var result = read(descriptor, buffer.baseAddress, buffer.count)
             // The parent process may have made the pipe non-blocking, so on EAGAIN wait for data and read again.
             while result < 0, errno == EINTR || errno == EAGAIN {

@@ -34,6 +34,18 @@ struct ProjectLogs: Sendable {
       self.request = request
       serviceName = name
     }
+
+    /// Advances the positions, and returns the entries that no earlier call has printed.
+    func record(_ entries: [Warren_V1_LogEntry], isTail: Bool) -> [Warren_V1_LogEntry] {
+      entries.filter { entry in
+        let time = Timestamp(wire: entry.at)
+        if printed.withLock({ $0.isEmpty ? false : $0[entry.taskID]?.covers(time) }) == true { return false }
+        marks.withLock { marks in
+          if marks[entry.taskID]?.advance(to: time) == nil { marks[entry.taskID] = LogMark(at: time, isTail: isTail) }
+        }
+        return true
+      }
+    }
   }
 
   /// Keeps the long lines of two services from interleaving.
@@ -106,17 +118,9 @@ struct ProjectLogs: Sendable {
   ) async throws {
     reading.printed.withLock { printed in printed = reading.marks.withLock { $0 } }
     let width = services.map { label(of: $0.spec.name, number: "1").count }.max() ?? 0
-    try await LogSubscription { entry in
-      let time = Timestamp(wire: entry.at)
-      if reading.printed.withLock({ $0[entry.taskID]?.covers(time) }) == true { return }
-      reading.marks.withLock { marks in
-        if marks[entry.taskID]?.advance(to: time) == nil {
-          marks[entry.taskID] = LogMark(at: time, isTail: request.hasTail)
-        }
-      }
-      let stream: Terminal.Stream = keepsStreams && entry.stream == .stderr ? .error : .output
-      if includes(entry) { Self.output.withLock { _ in Terminal.write(bytes: line(entry, width: width), to: stream) } }
-      try Terminal.show("")
+    try await LogSubscription { entries in
+      let new = reading.record(entries, isTail: request.hasTail).filter(includes)
+      try Self.output.withLock { _ in try show(new, width: width) }
     } onNote: {
       Terminal.notes([$0])
     }.run(request, .defaults) { body in
@@ -129,10 +133,19 @@ struct ProjectLogs: Sendable {
     return project.entry(key)?.containerName ?? "\(key)-\(number)"
   }
 
-  private func line(_ entry: Warren_V1_LogEntry, width: Int) -> [UInt8] {
+  private func show(_ entries: [Warren_V1_LogEntry], width: Int) throws {
+    var output = LineBuffer()
+    var prefixes: [String: String] = [:]
+    for entry in entries {
+      if hasPrefix, prefixes[entry.taskID] == nil { prefixes[entry.taskID] = prefix(of: entry, width: width) }
+      let text = entry.text(after: prefixes[entry.taskID] ?? "", withTime: hasTimestamps)
+      output.append(text, to: keepsStreams && entry.stream == .stderr ? .error : .output)
+    }
+    try output.show()
+  }
+
+  private func prefix(of entry: Warren_V1_LogEntry, width: Int) -> String {
     let label = label(of: entry.serviceName, number: entry.slot > 0 ? "\(entry.slot)" : entry.nodeID)
-    let prefix = hasPrefix ? label + String(repeating: " ", count: max(0, width - label.count)) + "  | " : ""
-    let time = hasTimestamps ? "\(entry.at.rfc3339) " : ""
-    return Array((prefix + time).utf8) + Array(entry.line) + [UInt8(ascii: "\n")]
+    return label + String(repeating: " ", count: max(0, width - label.count)) + "  | "
   }
 }

@@ -116,7 +116,7 @@ enum FieldAccess {
     GetNetworkResponse: network
     GetNodeRequest: id
     GetNodeResponse: node
-    GetOperationRequest: id
+    GetOperationRequest: id wait
     GetOperationResponse: operation
     GetSecretByNameRequest: name kind
     GetSecretByNameResponse: secret ~data
@@ -184,7 +184,9 @@ enum FieldAccess {
     LivePath: node_id source target copy_targets inode
     LoadImageRequest: chunk node_id
     LoadImageResponse: images
-    LogEntry: at stream task_id service_name slot node_id line
+    LogBatch: source_indexes unix_nanoseconds lengths text sources
+    LogEntry: at stream task_id service_name slot node_id line batch
+    LogSource: stream task_id service_name slot node_id
     Meta: version created_at updated_at
     Mount: kind source target read_only tmpfs_size_bytes no_copy create propagation subpath tmpfs_options recursive
     Network: id meta name ~labels internal bindings services range
@@ -239,7 +241,7 @@ enum FieldAccess {
     ServiceChange: spec version position relative_mounts recreate no_start from_compose states_pull_policy
       build_repository built_image gateway_order any_gpu_vendor
     ServiceControl: stopped generation grace kill signal after_updates
-    ServiceLogsRequest: service task follow tail since until
+    ServiceLogsRequest: service task follow tail since until accepts_batches
     ServiceRevision: number task made_at
     ServiceSpec: name ~labels replicated global task update rollback starts_after starts_after_completion
       starts_after_start schedule https http grpc backups standbys image_updates no_copy restarts_with

@@ -15,9 +15,9 @@ struct RemoteNode: NodeOperations {
   let node: NodeID
   let workers: ConnectedWorkers
 
-  func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error> {
+  func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<[LogLine], any Error> {
     try await begin(.logs(query.wire(of: task))).stream { output in
-      if case .log(let entry) = output { try LogLine(wire: entry) } else { nil }
+      if case .log(let entry) = output { try entry.entries().map(LogLine.init(wire:)) } else { nil }
     }
   }
 

@@ -2,9 +2,9 @@
 ///
 /// The worker implements them. A manager calls the worker of its own node directly, and others over the network.
 package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOperations {
-  /// Log lines of one task, oldest first; with `follow` the stream stays open until the task is gone or the reader
-  /// stops.
-  func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error>
+  /// Log lines of one task, oldest first, in batches of those that are at hand. With `follow` the stream stays open
+  /// until the task is gone or the reader stops.
+  func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<[LogLine], any Error>
   /// Runs a command in a running task. The stream ends after `.exit`. An empty command instead attaches to a one-off
   /// task that is waiting for its client.
   func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<

@@ -198,11 +198,8 @@ struct ManagerRole: NodeRole {
 
       Next steps:
         warren node list\(socket)
-        warren service create web --image nginx --publish 8081:80\(socket)
-
-      To add a machine, get its command here:
-        warren cluster join-token worker\(socket)
-        warren cluster join-token manager\(socket)
+        warren compose\(socket) up -d    (in a project's directory)
+        warren node add root@HOST    (to add a machine)
 
       """
   }

@@ -105,3 +105,9 @@ void clinux_make_thread_idle(void);
 
 /// Permanently gives the calling thread the priorities of `nice -n 5 ionice -c best-effort -n 7`.
 void clinux_make_thread_background(void);
+
+/// Tries to give a pipe this capacity, and returns the capacity that it has then; see F_SETPIPE_SZ in fcntl(2).
+int clinux_enlarge_pipe(int descriptor, int bytes);
+
+/// Returns the number of bytes that wait in a pipe; 0 on failure.
+int clinux_unread_bytes(int descriptor);

@@ -39,7 +39,8 @@ package final class ContainerdClient: Sendable {
         config.channelDebuggingCallbacks.onCreateTCPConnection = { channel in
           channel.eventLoop.makeCompletedFuture {
             // Allow unlimited streams, because each running container keeps one `Wait` call open.
-            try channel.pipeline.syncOperations.addHandlers([UnlimitedStreams(), PingShield()], position: .first)
+            try channel.pipeline.syncOperations.addHandlers(
+              [UnlimitedStreams(), PingShield(), FrameBoundary()], position: .first)
           }
         }
       })

@@ -99,16 +99,26 @@ extension ExecProcess {
   }
 
   func reader(_ descriptor: Int32) async throws -> Reader {
-    try await NIOPipeBootstrap(group: .singletonMultiThreadedEventLoopGroup).takingOwnershipOfDescriptor(
-      input: descriptor
-    ) { channel in
-      channel.eventLoop.makeCompletedFuture { try Reader(wrappingChannelSynchronously: channel) }
-    }
+    let buffers = AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 4096, maximum: PipePacing.largestRead)
+    return try await NIOPipeBootstrap(group: .singletonMultiThreadedEventLoopGroup)
+      .channelOption(.recvAllocator, value: buffers)
+      .takingOwnershipOfDescriptor(input: descriptor) { channel in
+        channel.eventLoop.makeCompletedFuture {
+          try channel.pipeline.syncOperations.addHandler(PipePacing(of: descriptor))
+          return try Reader(
+            wrappingChannelSynchronously: channel,
+            configuration: .init(backPressureStrategy: .init(lowWatermark: 2, highWatermark: 4)))
+        }
+      }
   }
 
   func writer(_ descriptor: Int32) async throws -> any Channel {
-    try await NIOPipeBootstrap(group: .singletonMultiThreadedEventLoopGroup).takingOwnershipOfDescriptor(
-      output: descriptor
-    ).get()
+    try await NIOPipeBootstrap(group: .singletonMultiThreadedEventLoopGroup)
+      .takingOwnershipOfDescriptor(output: descriptor) { channel in
+        channel.eventLoop.makeCompletedFuture {
+          try channel.pipeline.syncOperations.addHandler(PipePacing(of: descriptor))
+          return channel
+        }
+      }
   }
 }

@@ -106,7 +106,7 @@ package actor CatalogReconciler: NodeReconciler {
     guard readsLogs else { return server }
     server.monitor = ContainerMonitor(
       logs: { task, query in
-        LogReader(directory: self.logDirectory(task)).lines(query) { await !self.containers.isRunning(task) }
+        LogReader(directory: self.logDirectory(task)).batches(query) { await !self.containers.isRunning(task) }
       }, usage: { await self.usage(of: $0) })
     return server
   }

@@ -78,9 +78,14 @@ struct OperationServer: Sendable {
     let login = start.hasLogin ? RegistryLogin(wire: start.login) : nil
     switch start.request {
     case .logs(let logs):
-      let lines = try await operations.logs(of: TaskID(logs.task), LogQuery(wire: logs))
+      let batches = try await operations.logs(of: TaskID(logs.task), LogQuery(wire: logs))
       try await started(writer)
-      for try await line in lines { try await writer.write(.with { $0.log = line.wire }) }
+      for try await lines in batches {
+        var batch = LogBatch()
+        for line in lines { batch.append(line) }
+        let messages = try batch.messages(acceptsBatches: logs.acceptsBatches)
+        try await writer.write(contentsOf: messages.map { message in .with { $0.log = message } })
+      }
     case .exec(let exec):
       let outputs = try await operations.exec(
         in: TaskID(exec.task), ExecCommand(wire: exec), input: Self.input(try await Self.first(inputs)))

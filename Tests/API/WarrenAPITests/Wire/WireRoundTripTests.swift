@@ -64,6 +64,8 @@ struct WireRoundTripTests {
     // These fields name the task or the node that a value is for.
     "LogOperation.task", "ExecStart.task", "ExecStart.service", "Image.node_id", "Peer.node_id", "Usage.node_id",
     "LogEntry.task_id", "LogEntry.service_name", "LogEntry.slot", "LogEntry.node_id",
+    // These fields choose how lines travel; see LogBatchTests.
+    "LogEntry.batch", "LogOperation.accepts_batches",
     // This field is never set, because values are stored in `SecretValue`.
     "Secret.sealed_data",
   ]

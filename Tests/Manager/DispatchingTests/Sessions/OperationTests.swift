@@ -38,8 +38,8 @@ import Worker
     node.setLog(of: Self.task, (0..<1000).map { Self.line($0, "line \($0)") })
     try await Self.run(on: node) { _, remote in
       var lines: [LogLine] = []
-      for try await line in try await remote.logs(of: Self.task, LogQuery(tail: 900, since: Timestamp(seconds: 5))) {
-        lines.append(line)
+      for try await batch in try await remote.logs(of: Self.task, LogQuery(tail: 900, since: Timestamp(seconds: 5))) {
+        lines += batch
       }
       #expect(lines == (100..<1000).map { Self.line($0, "line \($0)") })
 
@@ -48,7 +48,7 @@ import Worker
 
       var followed = try await remote.logs(of: Self.task, LogQuery(follow: true, tail: 0)).makeAsyncIterator()
       node.append(to: Self.task, Self.line(2000, "more"))
-      #expect(try await followed.next() == Self.line(2000, "more"))
+      #expect(try await followed.next() == [Self.line(2000, "more")])
       node.breakLog(of: Self.task, WarrenError(.dataLoss, "the log is damaged"))
       #expect(await failure { _ = try await followed.next() }?.code == .dataLoss)
     }
@@ -196,7 +196,7 @@ import Worker
   @Test func hundredsOfFollowedLogsDoNotDisturbTheSession() async throws {
     let node = EndlessNode()
     try await Self.run(on: node) { _, remote in
-      var logs: [AsyncThrowingStream<LogLine, any Error>] = []
+      var logs: [AsyncThrowingStream<[LogLine], any Error>] = []
       for _ in 0..<300 { logs.append(try await remote.logs(of: Self.task, LogQuery(follow: true))) }
       #expect(try await remote.listImages().isEmpty)
       logs.append(try await remote.logs(of: Self.task, LogQuery()))
@@ -245,7 +245,7 @@ private final class EndlessNode: NodeOperations, WithoutVolumes, WithoutContaine
     return stream
   }
 
-  func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error> { endless() }
+  func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<[LogLine], any Error> { endless() }
   func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<
     ExecOutput, any Error
   > {

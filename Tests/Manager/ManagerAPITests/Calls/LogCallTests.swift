@@ -53,6 +53,25 @@ import WarrenProto
     }
   }
 
+  @Test func batchesHoldTheSameEntriesInFewerMessages() async throws {
+    try await APIFixture.run { fixture in
+      let web = try await fixture.client.createService(APIFixture.spec("web"))
+      for slot in 1...3 {
+        try await fixture.addTask(TaskID("t\(slot)"), of: web, slot: slot)
+        let lines = (0..<50).map { Self.line(Int64(1 + $0 * slot), "\(slot) \($0)", $0 % 3 == 0 ? .stderr : .stdout) }
+        fixture.node.setLog(of: TaskID("t\(slot)"), lines)
+      }
+      var request = Warren_V1_ServiceLogsRequest.with { $0.service = "web" }
+      let single = try await Self.read(fixture.client, request)
+      request.acceptsBatches = true
+      let batches = try await Self.read(fixture.client, request)
+      #expect(single.count == 150 && !single.contains(where: \.hasBatch))
+      #expect(single.map(\.at.seconds) == single.map(\.at.seconds).sorted())
+      #expect(try batches.flatMap { try $0.entries() } == single)
+      #expect(batches.count < single.count)
+    }
+  }
+
   @Test func availableLogLinesAreSentBeforeTheErrorForAnUnreachableNode() async throws {
     try await APIFixture.run { fixture in
       let web = try await fixture.client.createService(APIFixture.spec("web"))

@@ -37,6 +37,21 @@ extension VolumeFixture {
 
 /// Imports, deletions and undeletes of volumes.
 @Suite(.timeLimit(.minutes(10))) struct AwaitedOperationTests {
+  @Test func aCallThatWaitsForAnOperationEndsWithItOrAfterItsTime() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.store.update { try $0.put(ClusterOperation(id: "o1", .importVolume(), subject: "data")) }
+      let early = try await fixture.client.operation("o1", wait: .milliseconds(10), .defaults)
+      #expect(try !ClusterOperation(wire: early).isFinished)
+      try await fixture.store.update { transaction in
+        var operation = try transaction.view.findOperation("o1")
+        operation.state = .failed
+        try transaction.put(operation)
+      }
+      let late = try await fixture.client.operation("o1", wait: .seconds(3600), .defaults)
+      #expect(try ClusterOperation(wire: late).state == .failed)
+    }
+  }
+
   @Test func aNewLeaderMarksAnUnstartedVolumeImportAsFailed() async throws {
     try await VolumeFixture.runLeading { fixture in
       try await fixture.store.update { try $0.put(ClusterOperation(id: "o1", .importVolume(), subject: "data")) }

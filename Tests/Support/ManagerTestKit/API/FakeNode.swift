@@ -6,7 +6,7 @@ import TestKit
 final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
   struct State {
     var logs: [TaskID: [LogLine]] = [:]
-    var followers: [TaskID: AsyncThrowingStream<LogLine, any Error>.Continuation] = [:]
+    var followers: [TaskID: AsyncThrowingStream<[LogLine], any Error>.Continuation] = [:]
     var images: [NodeImage] = []
     var loadedBytes = 0
     var largestChunk = 0
@@ -22,7 +22,7 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
   func append(to task: TaskID, _ line: LogLine) {
     state.withLockedValue {
       $0.logs[task, default: []].append(line)
-      $0.followers[task]?.yield(line)
+      $0.followers[task]?.yield([line])
     }
   }
   func breakLog(of task: TaskID, _ error: WarrenError) {
@@ -31,12 +31,15 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
   func endLog(of task: TaskID) { state.withLockedValue { $0.followers[task]?.finish() } }
   func isFollowed(_ task: TaskID) -> Bool { state.withLockedValue { $0.followers[task] != nil } }
 
-  func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error> {
-    let (stream, continuation) = AsyncThrowingStream.makeStream(of: LogLine.self)
+  func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<[LogLine], any Error> {
+    let (stream, continuation) = AsyncThrowingStream.makeStream(of: [LogLine].self)
     try state.withLockedValue { state in
       guard let all = state.logs[task] else { throw WarrenError(.notFound, "no log of \(task)") }
       let lines = all.filter { line in query.since.map { line.at >= $0 } ?? true }.suffix(query.tail ?? .max)
-      for line in lines { continuation.yield(line) }
+      // Small batches, so that a test with a few lines has several.
+      for start in stride(from: 0, to: lines.count, by: 2) {
+        continuation.yield(Array(lines.dropFirst(start).prefix(2)))
+      }
       if query.follow { state.followers[task] = continuation } else { continuation.finish() }
     }
     return stream

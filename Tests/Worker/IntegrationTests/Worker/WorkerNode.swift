@@ -216,8 +216,8 @@ extension WorkerOperations {
 
   func log(of task: TaskID) async throws -> [String] {
     var lines: [String] = []
-    for try await line in try await logs(of: task, LogQuery()) {
-      lines.append(String(decoding: line.bytes, as: UTF8.self))
+    for try await batch in try await logs(of: task, LogQuery()) {
+      lines += batch.map { String(decoding: $0.bytes, as: UTF8.self) }
     }
     return lines
   }
