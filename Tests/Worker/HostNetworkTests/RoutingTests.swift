@@ -168,6 +168,18 @@ import Testing
     #expect(router.takeUpdate()?.routes["s0"]?.absent == ["t0"])
   }
 
+  @Test mutating func theContainerOfAOneOffTaskComesAndGoesWithoutAChangeOfRules() throws {
+    var rules = ClusterRules(Self.configuration)
+    router.apply(Changes(updated: [Self.stackTask(on: 0) { $0.service = "t0" }]))
+    _ = rules.apply(router.takeUpdate()!)
+    #expect(rules.takeScript().text.contains("\(Self.address(0))"))
+    for attached: Set in [[Self.address(0)], []] {
+      router.setAttached(attached)
+      _ = rules.apply(router.takeUpdate()!)
+      #expect(rules.takeScript().text.isEmpty)
+    }
+  }
+
   private static let fixed = IPv4Address(bytes: [172, 28, 0, 2])
 
   private static func service(_ number: Int, at address: IPv4Address?, in network: String) -> NetworkRecord {

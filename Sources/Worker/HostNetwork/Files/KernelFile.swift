@@ -10,6 +10,24 @@ package enum KernelFile {
     return String(decoding: data ?? Data(), as: UTF8.self)
   }
 
+  /// The text of a table of sockets, such as `/proc/net/tcp`; empty when it cannot be read.
+  ///
+  /// Each read scans the machine's whole hash table of connections, even one that only finds the end. The kernel fills
+  /// a page with rows unless the table ends (seq_read_iter in fs/seq_file.c), so a half-empty page is the last.
+  static func socketTable(_ path: String) -> String {
+    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else { return "" }
+    defer { close(descriptor) }
+    var text: [UInt8] = []
+    var page = [UInt8](repeating: 0, count: Int(getpagesize()))
+    while true {
+      let count = read(descriptor, &page, page.count)
+      if count < 0 { return "" }
+      text += page.prefix(count)
+      if count < page.count / 2 { return String(decoding: text, as: UTF8.self) }
+    }
+  }
+
   /// Writes a setting under /proc/sys, unless the setting already has this value.
   static func set(_ name: String, to value: String) throws {
     let path = "/proc/sys/\(name)"

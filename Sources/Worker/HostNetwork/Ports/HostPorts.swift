@@ -73,7 +73,7 @@ package enum HostPorts {
       ("tcp", .tcp), ("tcp6", .tcp), ("udp", .udp), ("udp6", .udp),
     ]
     return tables.flatMap { name, transport in
-      ListeningSocket.parse(KernelFile.text("/proc/net/\(name)"), transport: transport)
+      ListeningSocket.parse(KernelFile.socketTable("/proc/net/\(name)"), transport: transport)
         // Skip the IPv6 relay's sockets. They are the IPv6 sockets that are owned by `PortReservations.owner`.
         .filter { !(name.hasSuffix("6") && $0.isReservation) }
     }

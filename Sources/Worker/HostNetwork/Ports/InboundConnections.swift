@@ -7,7 +7,7 @@ package enum InboundConnections {
 
   /// Whether a request may be in flight in the network namespace of `pid`. True if that is unknown.
   package static func mayExist(inNamespaceOf pid: Int) -> Bool {
-    mayExist { KernelFile.text("/proc/\(pid)/net/\($0)") }
+    mayExist { KernelFile.socketTable("/proc/\(pid)/net/\($0)") }
   }
 
   /// - Parameter read: returns the text of a file in `/proc/PID/net`.

@@ -200,9 +200,11 @@ package struct ServiceRouter: Sendable {
     ]
     route.backends = choices.first { !$0.isEmpty } ?? []
     let inStack = reachable.filter(\.isInStack)
-    route.absent = Set((inStack.filter(lacksContainer) + route.endpoints.filter(isOnLostNode)).map(\.id))
+    // A one-off task, or one of a removed service, has no clients that would wait for it. That spares runs of nft.
+    let stopped = route.record == nil ? [] : inStack.filter(lacksContainer)
+    route.absent = Set((stopped + route.endpoints.filter(isOnLostNode)).map(\.id))
     if route.backends.contains(where: isReachable) { return route }
-    let candidates = inStack.filter { mayBeFallback($0) && !route.absent.contains($0.id) }
+    let candidates = inStack.filter { mayBeFallback($0) && !lacksContainer($0) && !isOnLostNode($0) }
     route.fallback = candidates.filter { $0.isRunning || hasLocalLink($0) }
     // As a last resort, use tasks that are not known to be running. While no manager is reachable, a remote task can
     // start without this node hearing of it. If the task has not started, its node refuses the connection.
