@@ -11,25 +11,35 @@ struct Replacements {
   private static let fewFiles = 16
 
   private let flushFileSystem: TreeExtractor.Flush?
-  private var files: [(entry: StagedEntry, inode: Inode)] = []
+  private var files: [(entry: StagedEntry, content: StagedEntry.File)] = []
   private var bytes = 0
 
   init(flushFileSystem: TreeExtractor.Flush?) { self.flushFileSystem = flushFileSystem }
 
-  mutating func add(_ entry: StagedEntry, _ inode: Inode, size: Int) throws {
-    files.append((entry, inode))
+  /// Whether the waiting files may go on waiting while a file of this size is written. On a disk that is nearly full,
+  /// they must first free the space of the old ones.
+  func hasRoom(for size: Int) -> Bool {
+    guard let waiting = files.first else { return true }
+    var disk = statvfs()
+    guard size < Self.mostBytes - bytes, fstatvfs(waiting.content.inode.descriptor, &disk) == 0 else { return false }
+    return disk.f_bavail > UInt(2 * Self.mostBytes) / max(1, disk.f_frsize)
+  }
+
+  mutating func add(_ entry: StagedEntry, _ content: StagedEntry.File, size: Int) throws {
+    files.append((entry, content))
     bytes += size
-    if flushFileSystem == nil || files.count >= Self.mostFiles || bytes >= Self.mostBytes { try commit() }
+    // A file with a temporary name does not wait, because the end of the process would leave it behind.
+    if flushFileSystem == nil || content.hasName || files.count >= Self.mostFiles { try commit() }
   }
 
   mutating func commit() throws {
     let files = exchange(&files, with: [])
     bytes = 0
     if files.count > Self.fewFiles { try flushFileSystem?(files[0].entry.directory.path) }
-    for (entry, inode) in files {
+    for (entry, content) in files {
       // After a flush this is cheap. It still reports a failed write, which syncfs(2) does not on every file system.
-      try Errno.check(fsync(inode.descriptor))
-      try entry.commit(inode)
+      try Errno.check(fsync(content.inode.descriptor))
+      try entry.commit(content)
     }
   }
 }

@@ -24,13 +24,28 @@ final class StagedEntry: Sendable {
 
   deinit { unlinkat(directory.descriptor, temporary.cString, 0) }
 
-  func createFile() throws -> Inode {
-    try Inode(openat(directory.descriptor, temporary.cString, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600))
+  struct File {
+    let inode: Inode
+    let hasName: Bool
   }
 
-  func commit(_ file: Inode) throws {
+  /// A file that replaces another gets no name until `commit` where the file system allows it (O_TMPFILE in open(2)).
+  /// It can then wait for a flush, and the end of the process leaves nothing behind.
+  func createFile() throws -> File {
+    let (flags, unnamed) = (O_WRONLY | O_CLOEXEC, 0o20_000_000 | O_DIRECTORY)
+    if replaces, let inode = try? Inode(openat(directory.descriptor, ".", flags | unnamed, 0o600)) {
+      return File(inode: inode, hasName: false)
+    }
+    let inode = try Inode(openat(directory.descriptor, temporary.cString, flags | O_CREAT | O_EXCL, 0o600))
+    return File(inode: inode, hasName: true)
+  }
+
+  func commit(_ file: File) throws {
+    if !file.hasName {
+      try Errno.check(linkat(AT_FDCWD, file.inode.path, directory.descriptor, temporary.cString, AT_SYMLINK_FOLLOW))
+    }
     // NFS reports a failed write only when a descriptor is closed.
-    try Errno.check(close(fcntl(file.descriptor, F_DUPFD_CLOEXEC, 0)))
+    try Errno.check(close(fcntl(file.inode.descriptor, F_DUPFD_CLOEXEC, 0)))
     try commit()
   }
 

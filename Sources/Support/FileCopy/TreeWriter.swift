@@ -14,7 +14,7 @@ struct TreeWriter {
   private struct OpenFile {
     var member: TarMember
     var entry: StagedEntry
-    var inode: Inode
+    var content: StagedEntry.File
     var written = 0
   }
 
@@ -39,7 +39,7 @@ struct TreeWriter {
   ///   - original: the path that a hard link refers to.
   mutating func add(_ member: TarMember, at path: [RawPath], original: [RawPath]) throws {
     // A link may refer to a file that is still waiting for its name.
-    if member.kind != .file { try replacements.commit() }
+    if member.kind != .file || !replacements.hasRoom(for: member.size) { try replacements.commit() }
     if member.kind == .directory {
       _ = try enter(path[...])
       if !levels.isEmpty { levels[levels.count - 1].member = member }
@@ -51,7 +51,7 @@ struct TreeWriter {
     let temporary = entry.temporary.cString
     switch member.kind {
     case .file:
-      file = OpenFile(member: member, entry: entry, inode: try entry.createFile())
+      file = OpenFile(member: member, entry: entry, content: try entry.createFile())
       return try write([])
     case .hardLink:
       let parent = try original.dropLast().reduce(top) { try $0.entry($1, ofKind: .directory) }
@@ -69,14 +69,14 @@ struct TreeWriter {
   /// Writes a piece of the latest member's content. After the last byte, the file gets its final name.
   mutating func write(_ bytes: ArraySlice<UInt8>) throws {
     guard var open = file.take() else { return }
-    open.written += try FileDescriptor(rawValue: open.inode.descriptor).writeAll(bytes)
+    open.written += try FileDescriptor(rawValue: open.content.inode.descriptor).writeAll(bytes)
     if open.written < open.member.size {
       file = open
       return
     }
-    try open.inode.takeAttributes(of: open.member, owner: owner(of: open.member))
-    guard open.entry.replaces else { return try open.entry.commit(open.inode) }
-    try replacements.add(open.entry, open.inode, size: open.written)
+    try open.content.inode.takeAttributes(of: open.member, owner: owner(of: open.member))
+    guard open.entry.replaces else { return try open.entry.commit(open.content) }
+    try replacements.add(open.entry, open.content, size: open.written)
   }
 
   /// Sets the attributes of the open directories, and discards an incomplete file.

@@ -148,9 +148,19 @@ struct FileCopyTests {
     try await TreeExtractor.extract(archive("many"), to: destination, in: root, ownership: .archive) { _ in
       let count = try (1...300).count { try String(contentsOfFile: "\(base)/\($0)", encoding: .utf8) == "old\n" }
       oldFiles.withLock { $0.append(count) }
+      #expect(try FileManager.default.contentsOfDirectory(atPath: base).count == 300, "no waiting file has a name")
     }
     #expect(oldFiles.withLock { $0 } == [300, 44, 0])
     #expect(try await words("cd root/to; diff -r many ../many; date -r many +%Y") == "2020")
+  }
+
+  @Test func replacingManyFilesNeedsRoomForOnlyOneMore() async throws {
+    try await scratch.useSmallDisk()
+    try await scratch.shell("seq 130000 | split -b 20k - root/src/; cp -r root/src volumes; echo newer >root/src/a")
+    let disk = try FileRoot(descriptor: open("\(scratch.base)/volumes", O_RDONLY | O_CLOEXEC), ofContainer: "web.1")
+    let destination = CopyDestination(path: "/", sourceName: "src")
+    try await TreeExtractor.extractDurably(archive("src"), to: destination, in: disk, ownership: .archive)
+    #expect(try await words("diff -r root/src volumes/src; cat volumes/src/a") == "newer")
   }
 
   @Test func aHardLinkRefersToTheNewFileThatReplacesAnOldOne() async throws {
