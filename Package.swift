@@ -18,8 +18,6 @@ let small: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .rele
 let uncheckedAccess: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 let releaseLinking = [
   "-use-ld=lld",
-  "-Xlinker", "--symbol-ordering-file=\(Context.packageDirectory)/scripts/function-order.txt",
-  "-Xlinker", "--no-warn-symbol-ordering",
   // Sources/Support/CLinux/OldSymbols.c
   "-Xlinker", "--wrap=hypot", "-Xlinker", "--wrap=hypotf",
   "-Xlinker", "--wrap=_ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE",
