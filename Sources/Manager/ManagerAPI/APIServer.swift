@@ -95,7 +95,8 @@ package struct APIServer: Service {
   package func run() async throws {
     defer { listener.removeFile() }
     let isStopping = NIOLockedValueBox(false)
-    let observer = CallObserver(logger: logger, isStopping: { isStopping.withLockedValue { $0 } })
+    let executor = EventLoopExecutor(Self.loop.next())
+    let observer = CallObserver(logger: logger, isStopping: { isStopping.withLockedValue { $0 } }, executor: executor)
     let servers = transports(isStopping: { isStopping.withLockedValue { $0 } }).map { transport, origin in
       let access = AccessInterceptor(
         origin: origin, node: node, trust: trust, audit: audit, uses: ContextUses(audit.store), now: now, uptime: uptime
@@ -109,7 +110,6 @@ package struct APIServer: Service {
     let (stops, stop) = AsyncStream.makeStream(of: Void.self)
     // NIO crashes if a server stops while accepting a connection (swift-nio 3481). So the servers run in unstructured
     // tasks, and a shutdown first refuses new connections, then stops the servers, and only then cancels the tasks.
-    let executor = EventLoopExecutor(Self.loop.next())
     let serving = servers.map { server in Task(executorPreference: executor) { try await server.serve() } }
     // Yields each server's result, or nil when the shutdown gives up on the remaining calls.
     let (ends, end) = AsyncStream.makeStream(of: Result<Void, any Error>?.self)

@@ -1,5 +1,6 @@
 import ClusterModel
 import GRPCCore
+import GRPCSupport
 import Logging
 import Metrics
 import NIOConcurrencyHelpers
@@ -11,6 +12,8 @@ struct CallObserver: ServerInterceptor {
   let logger: Logger
   /// Whether calls are being ended because the server stops.
   let isStopping: @Sendable () -> Bool
+  /// The executor of the connections' event loop.
+  var executor: EventLoopExecutor?
   private let metrics = CallMetrics()
 
   func intercept<Input: Sendable, Output: Sendable>(
@@ -26,7 +29,8 @@ struct CallObserver: ServerInterceptor {
       case .success(var contents):
         contents.producer = { [producer = contents.producer] writer in
           do {
-            let trailers = try await call.run { try await producer(writer) }
+            let paced = RPCWriter(wrapping: LoopWriter(base: writer, executor: executor))
+            let trailers = try await call.run { try await producer(paced) }
             call.ended(nil)
             return trailers
           } catch {
@@ -85,6 +89,21 @@ struct CallObserver: ServerInterceptor {
         "api.failed", metadata: ["call": "\(reference)", "method": "\(method)", "error": "\(error)"])
       return reference
     }
+  }
+}
+
+/// Writes on the event loop. A write from another thread returns before the loop has counted it, so a fast source such
+/// as a file could queue tens of megabytes while the loop is busy.
+private struct LoopWriter<Element: Sendable>: RPCWriterProtocol {
+  let base: RPCWriter<Element>
+  let executor: EventLoopExecutor?
+
+  func write(_ element: Element) async throws {
+    try await withTaskExecutorPreference(executor) { try await base.write(element) }
+  }
+
+  func write(contentsOf elements: some Sequence<Element>) async throws {
+    try await withTaskExecutorPreference(executor) { try await base.write(contentsOf: elements) }
   }
 }
 
