@@ -157,6 +157,7 @@ measure_pull() {
 }
 
 # peak_memory HOST PROGRAM: of the oldest process of that name, in MiB.
+# shellcheck disable=SC2016 # for awk
 peak_memory() { on "$1" awk '$1 == "VmHWM:" { print int($2 / 1024) }' "/proc/$(on "$1" pgrep --oldest -x "$2")/status"; }
 
 mkdir "$data"

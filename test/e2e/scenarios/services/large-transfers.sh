@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2016,SC2154
+# shellcheck shell=bash disable=SC2016,SC2034,SC2094,SC2154
 # Large logs, dumps and copies arrive whole, on the manager's node and through another one.
 use fleet probes
 API=h1
@@ -8,7 +8,7 @@ require "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 -
 head -c 20M /dev/urandom >"$MACHINE/dump"
 seq -f 'request %.0f' 50000 >"$MACHINE/lines"
 
-inside() { api service exec "$host" -- "$@"; }
+in_service() { api service exec "$host" -- "$@"; }
 echoes_dump() { api service exec -i "$host" -- cat <"$MACHINE/dump" | cmp - "$MACHINE/dump"; }
 copies_dump() {
   api service cp "$MACHINE/dump" "$host:/dump" && api service cp "$host:/dump" "$MACHINE/copy" &&
@@ -17,10 +17,10 @@ copies_dump() {
 has_all_lines() { api service logs "$host" --no-prefix | cmp - "$MACHINE/lines"; }
 # The writer has more to write than all buffers hold, and records when it is done.
 slow_reader_holds_writer() {
-  inside sh -c 'busybox head -c 60000000 /dev/zero && echo >/done' </dev/null | {
+  in_service sh -c 'busybox head -c 60000000 /dev/zero && echo >/done' </dev/null | {
     head -c 1 >/dev/null
     sleep 2
-    inside sh -c 'test ! -e /done' </dev/null && cat >/dev/null
+    in_service sh -c 'test ! -e /done' </dev/null && cat >/dev/null
   }
 }
 # The command answers only after a large piece and a line, and its input stays open until it has.
