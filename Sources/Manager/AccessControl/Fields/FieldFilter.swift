@@ -112,7 +112,20 @@ extension FieldFilter: Visitor {
   package mutating func visitSingularDoubleField(value: Double, fieldNumber: Int) throws {
     guard try level(of: fieldNumber) == .open else { return }
     append(varint: UInt64(fieldNumber) << 3 | 1)
-    bytes += (0..<8).map { UInt8(truncatingIfNeeded: value.bitPattern >> ($0 * 8)) }
+    withUnsafeBytes(of: value.bitPattern.littleEndian) { bytes += $0 }
+  }
+
+  package mutating func visitPackedSFixed64Field(value: [Int64], fieldNumber: Int) throws {
+    guard try level(of: fieldNumber) == .open else { return }
+    value.map(\.littleEndian).withUnsafeBytes { append($0, as: fieldNumber) }
+  }
+
+  /// The default would look up the field's level again for each element.
+  package mutating func visitPackedUInt32Field(value: [UInt32], fieldNumber: Int) throws {
+    guard try level(of: fieldNumber) == .open else { return }
+    var list = FieldFilter(role: role)
+    for element in value { list.append(varint: UInt64(element)) }
+    append(list.bytes, as: fieldNumber)
   }
 
   package mutating func visitSingularStringField(value: String, fieldNumber: Int) throws {

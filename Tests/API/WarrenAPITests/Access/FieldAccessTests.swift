@@ -23,6 +23,8 @@ import WarrenProto
       pending += fields.filter { listed[$0.name] != .adminOnly }.map(\.type)
     }
     #expect(reached == Set(levels.keys))
+    let special = reached.flatMap { schema.messages[$0] ?? [] }.filter { $0.type.contains(/^(s?fixed|sint|float)/) }
+    #expect(special.map(\.name) == ["unix_nanoseconds"], "FieldFilter needs a method for each such encoding")
   }
 
   /// The message without the fields of later releases, which a round trip through JSON drops.
@@ -43,6 +45,15 @@ import WarrenProto
       #expect(try FieldFilter.answer(task, for: .deployer) == task)
       #expect(try FieldFilter.answer(node, for: .viewer) == node)
     }
+  }
+
+  @Test func aViewerGetsABatchOfLogLinesUnchanged() throws {
+    var batch = LogBatch()
+    for size in [0, 3, 300] {
+      batch.append(LogLine(at: Timestamp(seconds: 1 << 30), stream: .stdout, bytes: .init(repeating: 65, count: size)))
+    }
+    let message = try #require(try batch.messages(acceptsBatches: true).first)
+    #expect(try FieldFilter.answer(message, for: .viewer) == message)
   }
 
   @Test func aViewerSeesNoValueThatMayBeAPassword() throws {
