@@ -31,7 +31,9 @@ extension ManagerAPI {
         return try await send(task, query, to: output)
       }
       let service = try view.findService(request.service)
-      let tasks = Self.readable(view.tasksAndRuns(ofService: service.id)).sorted(on: \.listingKey)
+      let skipped = Set(request.skippedTasks)
+      let wanted = view.tasksAndRuns(ofService: service.id).filter { !skipped.contains($0.id.rawValue) }
+      let tasks = Self.readable(wanted).sorted(on: \.listingKey)
       _ = consume view
       let history = try await sendHistory(of: tasks, query, to: output)
       // Report unreachable nodes last, so that the client still gets the lines from the reachable nodes.

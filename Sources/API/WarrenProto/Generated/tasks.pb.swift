@@ -927,6 +927,9 @@ package nonisolated struct Warren_V1_ServiceLogsRequest: Sendable {
   /// see `LogEntry.batch`
   package var acceptsBatches: Bool = false
 
+  /// The ids of the service's tasks whose logs need not be read. Older managers ignore it.
+  package var skippedTasks: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2703,7 +2706,7 @@ nonisolated extension Warren_V1_ExitStatus: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceLogsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}task\0\u{1}follow\0\u{1}tail\0\u{1}since\0\u{1}until\0\u{3}accepts_batches\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}task\0\u{1}follow\0\u{1}tail\0\u{1}since\0\u{1}until\0\u{3}accepts_batches\0\u{3}skipped_tasks\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2718,6 +2721,7 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
       case 5: try { try decoder.decodeSingularMessageField(value: &self._since) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._until) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.acceptsBatches) }()
+      case 8: try { try decoder.decodeRepeatedStringField(value: &self.skippedTasks) }()
       default: break
       }
     }
@@ -2749,6 +2753,9 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
     if self.acceptsBatches != false {
       try visitor.visitSingularBoolField(value: self.acceptsBatches, fieldNumber: 7)
     }
+    if !self.skippedTasks.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.skippedTasks, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2760,6 +2767,7 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
     if lhs._since != rhs._since {return false}
     if lhs._until != rhs._until {return false}
     if lhs.acceptsBatches != rhs.acceptsBatches {return false}
+    if lhs.skippedTasks != rhs.skippedTasks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -43,6 +43,7 @@ struct ComposeLogs: AsyncParsableCommand {
       var logs = ProjectLogs(project: project, services: deployed, hasPrefix: !noLogPrefix, hasTimestamps: timestamps)
       if let count = UInt32(tail) { logs.request.tail = count }
       if let since { logs.request.since = since }
+      logs.request.skippedTasks = Array(hidden)
       logs.includes = { [index] entry in
         if let end, Timestamp(wire: entry.at) > end { return false }
         return !hidden.contains(entry.taskID) && (index == nil || entry.slot == index)

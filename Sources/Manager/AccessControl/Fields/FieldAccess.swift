@@ -241,7 +241,7 @@ enum FieldAccess {
     ServiceChange: spec version position relative_mounts recreate no_start from_compose states_pull_policy
       build_repository built_image gateway_order any_gpu_vendor
     ServiceControl: stopped generation grace kill signal after_updates
-    ServiceLogsRequest: service task follow tail since until accepts_batches
+    ServiceLogsRequest: service task follow tail since until accepts_batches skipped_tasks
     ServiceRevision: number task made_at
     ServiceSpec: name ~labels replicated global task update rollback starts_after starts_after_completion
       starts_after_start schedule https http grpc backups standbys image_updates no_copy restarts_with

@@ -69,6 +69,9 @@ import WarrenProto
       #expect(single.map(\.at.seconds) == single.map(\.at.seconds).sorted())
       #expect(try batches.flatMap { try $0.entries() } == single)
       #expect(batches.count < single.count)
+      request.skippedTasks = ["t2"]
+      let rest = try await Self.read(fixture.client, request).flatMap { try $0.entries() }
+      #expect(rest == single.filter { $0.taskID != "t2" })
     }
   }
 
