@@ -32,7 +32,8 @@ final class StagedEntry: Sendable {
   /// A file that replaces another gets no name until `commit` where the file system allows it (O_TMPFILE in open(2)).
   /// It can then wait for a flush, and the end of the process leaves nothing behind.
   func createFile() throws -> File {
-    let (flags, unnamed) = (O_WRONLY | O_CLOEXEC, 0o20_000_000 | O_DIRECTORY)
+    let flags = O_WRONLY | O_CLOEXEC
+    let unnamed = 0o20_000_000 | O_DIRECTORY
     if replaces, let inode = try? Inode(openat(directory.descriptor, ".", flags | unnamed, 0o600)) {
       return File(inode: inode, hasName: false)
     }

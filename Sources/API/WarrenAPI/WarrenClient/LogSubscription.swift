@@ -35,7 +35,8 @@ package struct LogSubscription: Sendable {
         return try await connect { try await stream(position.resumed(request), $0, options, position) }
       } catch let error as WarrenError where error.code == .permissionDenied && request.acceptsBatches {
         // An older manager refuses a field that it does not know, except from an administrator.
-        (request.acceptsBatches, request.skippedTasks) = (false, [])
+        request.acceptsBatches = false
+        request.skippedTasks = []
       } catch let error where request.follow && Self.isUnavailable(error) {
         guard let heard = position.heard, ContinuousClock.now - heard < Self.reconnectTimeout else { throw error }
         // If the stream failed right after it opened, the daemon is up and one task's log is unreachable. Keep
