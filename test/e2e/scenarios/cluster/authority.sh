@@ -19,6 +19,9 @@ start=$(now_ms)
 executes() { equal "$(w "$1" service exec web -- echo hello)" hello; }
 for host in h1 h3; do check "the worker does what it is asked on $host" eventually 10 executes "$host"; done
 echo "        after $(($(now_ms) - start)) ms"
+# A connection keeps the certificate that opened it, so a later renewal would hide it from the revocation below.
+has_one_root() { equal "$(on h3 cat /var/lib/warren/security/identity | jq '.roots | length')" 1; }
+check "the other manager has renewed its certificate, and dropped the old root" eventually 20 has_one_root
 for host in h2 h3; do ends TERM $host; done
 check "the command that it joined with, token and all, resumes the worker" joins_worker
 check "and the manager" joins_manager
