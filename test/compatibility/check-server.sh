@@ -138,8 +138,9 @@ check_server_backup() {
   fleet_power_off h1
   find "$(data_directory h1)" -mindepth 1 -delete
   fleet_boot h1
+  # Under another name, the server would be a removed manager, and the histories would not offer the copies on it.
   require "the server's backup is restored" \
-    warren_on h1 cluster restore "$release/fixtures/server/backup" --node-id m1 --manager-only
+    warren_on h1 cluster restore "$release/fixtures/server/backup" --node-id home --manager-only
   require "and starts" starts h1 start
   for view in "${views[@]}"; do
     check "it has the recorded $view" matches "server/$view" "view_$view" h1

@@ -46,11 +46,14 @@ check_logins() {
 }
 
 check_login_acts() {
-  local token
+  local token stack
   token=$(<"$release/fixtures/login")
   check "the browser stops its stack" in_browser h1 acts "$token" stop-stack notes
   check "under its own name" says 'service stop' m1 audit --by ann
-  check "but does not see another" refuses 22 'there is no stack wiki' in_browser h1 acts "$token" stop-stack wiki
+  for stack in wiki absent; do
+    check "but not $stack, and does not learn whether that exists" \
+      refuses 22 "stack $stack is outside the stacks of deployer ann" in_browser h1 acts "$token" stop-stack "$stack"
+  done
   check "its login is revoked" m1 access revoke ann
   check "which ends it" eventually 20 refuses 22 revoked in_browser h1 page feeds/cluster "$token" -m 2
 }
