@@ -16,8 +16,9 @@ enum LogSchema {
     var configuration = Configuration()
     configuration.label = "warren.log"
     configuration.foreignKeysEnabled = false
+    let reserve = DatabaseReserve(of: path)
     configuration.prepareDatabase { database in
-      try DatabaseReserve(of: path).adopt(database)
+      reserve.adopt(database)
       try database.execute(
         sql: "PRAGMA locking_mode = EXCLUSIVE; PRAGMA wal_autocheckpoint = 0; PRAGMA cache_size = -256")
     }

@@ -15,7 +15,16 @@ package struct DatabaseReserve: Sendable {
 
   private let path: String
 
-  package init(of path: String) { self.path = path }
+  /// SQLite's usual file layer maps the write-ahead log's index from a file. On a full copy-on-write file system, such
+  /// as Btrfs, a write to that mapping kills the process with SIGBUS. The layer `unix-excl` keeps the index in memory,
+  /// and so locks out other processes: https://www.sqlite.org/vfs.html#standard_unix_vfses
+  private static let choosesFileLayer: Void = { sqlite3_vfs_register(sqlite3_vfs_find("unix-excl"), 1) }()
+
+  /// Create it before opening the database.
+  package init(of path: String) {
+    Self.choosesFileLayer
+    self.path = path
+  }
 
   /// Whether the disk is so full that the database must not release any of its reserved space.
   package var isNeeded: Bool { Allocation.isScarce(at: path) }
@@ -42,11 +51,8 @@ package struct DatabaseReserve: Sendable {
 
   /// Keeps the space that an earlier process reserved, if the disk is nearly full. Call this before running any
   /// statement on a new connection.
-  package func adopt(_ database: Database) throws {
-    guard isNeeded else { return }
-    keepSize(Allocation.size(of: path), of: database)
-    // Exclusive mode keeps the write-ahead log's index in memory, so SQLite needs no disk space for an index file.
-    try database.execute(sql: "PRAGMA locking_mode = EXCLUSIVE")
+  package func adopt(_ database: Database) {
+    if isNeeded { keepSize(Allocation.size(of: path), of: database) }
   }
 
   /// If the disk is nearly full, keeps the write-ahead log and its reserved space for the next process. Otherwise

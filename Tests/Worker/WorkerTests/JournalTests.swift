@@ -29,6 +29,16 @@ struct JournalTests {
     }
   }
 
+  /// A write to a mapped file kills the process if a copy-on-write disk is full.
+  @Test func theJournalMapsNoFile() async throws {
+    try await withFolder { folder in
+      let journal = try Journal(path: "\(folder)/worker.sqlite")
+      try await journal.save(record)
+      #expect(try !String(contentsOfFile: "/proc/self/maps", encoding: .utf8).contains(folder))
+      #expect(try await journal.load() == [record])
+    }
+  }
+
   @Test func emptyingTheWriteAheadLogKeepsItsReservedDiskSpace() async throws {
     try await withFolder { folder in
       let journal = try Journal(path: "\(folder)/worker.sqlite")

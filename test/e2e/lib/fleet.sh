@@ -132,6 +132,15 @@ starts() {
   eventually 90 grep -q '^✓' "$log/$host.out" || { tail -30 "$log/$host.log"; return 1; }
 }
 
+# journal_rows HOST TABLE: counts them in a copy of the worker's journal, because the daemon locks the original.
+journal_rows() {
+  local copy
+  copy=$(mktemp -d -p "$FLEET")
+  on "$1" sh -c "cp /var/lib/warren/worker.sqlite* $copy"
+  python3 -c 'import sqlite3, sys
+print(*sqlite3.connect(sys.argv[1]).execute(f"SELECT count(*) FROM {sys.argv[2]}").fetchone())' "$copy/worker.sqlite" "$2"
+}
+
 # Without the log drivers of containers, which are warren, too.
 daemons() {
   on "$1" ps -eo pid=,stat=,args= |

@@ -1,6 +1,7 @@
 import ClusterModel
 import ClusterSecurity
 import ClusterTLS
+import FoundationEssentials
 import Glibc
 import Logging
 import NodeMembership
@@ -117,9 +118,7 @@ package struct NodeDeparture: Sendable {
       // Only the other managers are asked, because this manager's daemon exits during the removal.
       known = try PeerBook(dataDirectory: directory.path, logger: .silent).apiAddresses(except: own.identity.node)
     } else {
-      if let journal = try? Worker.Journal(path: "\(directory.path)/worker.sqlite") {
-        known = try await journal.managers().map(\.address)
-      }
+      known = (try? await journaledManagers(directory)) ?? []
       known += try directory.settings()?.managers ?? []
     }
     known = known.filter { !$0.isEmpty }
@@ -130,6 +129,18 @@ package struct NodeDeparture: Sendable {
         ? "\(own.identity.node) is the only manager: the cluster would be gone with it; to end it, run: warren reset"
         : "\(dataDir) does not say where the managers are; remove the node on one of them: warren node remove \(own.identity.node)"
     )
+  }
+
+  /// The managers that the worker last heard of. Reads a copy of the journal, because a daemon locks the original.
+  private func journaledManagers(_ directory: DataDirectory) async throws -> [String] {
+    let files = FileManager.default
+    let copy = files.temporaryDirectory.appending(path: "warren-\(UUID())").path
+    try files.createDirectory(atPath: copy, withIntermediateDirectories: false, attributes: [.posixPermissions: 0o700])
+    defer { try? files.removeItem(atPath: copy) }
+    for name in ["worker.sqlite", "worker.sqlite-wal"] where files.fileExists(atPath: "\(directory.path)/\(name)") {
+      try files.copyItem(atPath: "\(directory.path)/\(name)", toPath: "\(copy)/\(name)")
+    }
+    return try await Worker.Journal(path: "\(copy)/worker.sqlite").managers().map(\.address)
   }
 
   private func leave(_ own: NodeCredentials, _ managers: [String], _ directory: DataDirectory, mayDrain: Bool)

@@ -25,7 +25,7 @@ package final class Journal: Sendable {
     do {
       var configuration = Configuration()
       configuration.label = "warren.journal"
-      configuration.prepareDatabase { [reserve] in try reserve.adopt($0) }
+      configuration.prepareDatabase { [reserve] in reserve.adopt($0) }
       database = try DatabaseQueue(path: path, configuration: configuration)
       try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: path)
       try database.writeWithoutTransaction {
@@ -49,8 +49,7 @@ package final class Journal: Sendable {
     }
   }
 
-  /// Closes the journal, so that it can be reopened at once. On a full disk, an open connection locks out other
-  /// connections.
+  /// Closes the journal, so that another process can open it at once.
   package func close() { try? database.close() }
 
   /// Reserves disk space for further writes (`DatabaseReserve`). Call this periodically.

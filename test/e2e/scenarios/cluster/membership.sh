@@ -122,7 +122,9 @@ check "it votes" eventually 20 voters_are h2 3
 check "an intact log is left alone" equal "$(on h1 "$WARREN" manager rejoin 2>&1 | grep -c 'in use\|intact')" 1
 
 echo "  -- nodes leave"
-check "a worker leaves" on h4 "$WARREN" leave
+settings=$(on h4 jq '.managers = ["h4:1"]' /var/lib/warren/settings.json)
+require "the manager that a worker joined through is gone" on h4 tee /var/lib/warren/settings.json <<<"$settings"
+check "the worker leaves through those in its journal" on h4 "$WARREN" leave
 check "its daemon has ended" eventually 10 is_off h4
 check "none of its containers is left" equal "$(on h4 sh -c "ps -eo comm= | grep -c '^containerd-shim'")" 0
 check "they run elsewhere" eventually 30 replicas_are h2 web 3/3

@@ -14,7 +14,7 @@ pid() { c h2 tasks list | awk '$3 == "RUNNING" { print $2 }'; }
 # ask PATH [CURL-OPTIONS...]: through the container's own mount of the socket.
 ask() { on h2 curl -sS -m 20 --unix-socket "/proc/$(pid)/root/var/run/docker.sock" "${@:2}" "http://docker$1"; }
 sees_web() { equal "$(ask /v1.44/tasks | jq -r '.[] | select(.NodeID == "h3") | .NetworksAttachments[].Addresses[]')" "$address/32"; }
-catalog_rows() { on "$1" python3 -c 'import sqlite3; print(*sqlite3.connect("/var/lib/warren/worker.sqlite").execute("select count(*) from catalog").fetchone())'; }
+catalog_rows() { journal_rows "$1" catalog; }
 address=$(addresses web)
 
 check "it sees the task of the other node" sees_web

@@ -16,10 +16,7 @@ pid_of() {
 holds() { equal "$(on "$1" cat "/proc/$(pid_of "$1" "$2")/root$3")" "$4"; }
 inside() { w h1 service exec "$1" -- sh -c "$2"; }
 # journaled HOST COUNT
-journaled() {
-  equal "$(on "$1" python3 -c 'import sqlite3
-print(sqlite3.connect("/var/lib/warren/worker.sqlite").execute("SELECT count(*) FROM secret").fetchone()[0])')" "$2"
-}
+journaled() { equal "$(journal_rows "$1" secret)" "$2"; }
 service() { w h1 service create "$1" --image web:demo --stop-timeout 1s --update-monitor 1s --rollback-monitor 1s --timeout 90s "${@:2}"; }
 
 require "a cluster begins" starts h1 cluster init --node-id m1 --manager-only --node-down 60s --log-level debug
