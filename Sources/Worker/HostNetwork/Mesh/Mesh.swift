@@ -113,7 +113,7 @@ package actor Mesh {
       paths?.surroundings = MeshSurroundings(managerHosts: settings.managerHosts, remembered: savedEndpoints)
       announce(serving: announced.serving, inUse: announced.inUse, tasks: announcedTasks)
     }
-    perform(paths?.replan(plan) ?? [])
+    paths?.replan(plan)
     isConfigured = false
     events.continuation.yield(.tick)
   }
@@ -209,9 +209,10 @@ package actor Mesh {
   package func reaches(_ peer: NodeID, on port: UInt16) async -> Bool {
     let hosts = paths?.dialedHosts(of: peer) ?? []
     if hosts.isEmpty { return true }
+    if await UDPEcho.answers(at: hosts.map { HostPort(host: $0, port: Int(port)) }) { return true }
     // A peer that has already moved to the port no longer echoes. It counts as reachable: the test ran before it moved.
-    return await UDPEcho.answers(at: hosts.map { HostPort(host: $0, port: Int(port)) })
-      || paths?.plan.peers[peer]?.port == port
+    // And a peer that has just joined may have turned out to be behind NAT.
+    return paths?.plan.peers[peer]?.port == port || paths?.dialedHosts(of: peer).isEmpty == true
   }
 
   private func tick() async {
@@ -239,13 +240,14 @@ package actor Mesh {
   }
 
   private func open() async throws {
-    let reserved = reservedPorts.subtracting(returnedPorts)
-    let preferred = MeshLink.freePort(avoiding: [])
-    let opened = try await MeshLink.open(settings, reserved: reserved)
-    displacedPort = settings.port == nil && !opened.wasAdopted && reserved.contains(preferred) ? preferred : nil
+    let opened = try await MeshLink.open(settings, reserved: reservedPorts.subtracting(returnedPorts))
+    let chosen = try opened.device.read().port
+    // A service may have arrived, and bound its port, while the device was being opened.
+    let skipped = reservedPorts.subtracting(returnedPorts).filter { $0 >= Underlay.defaultPort && $0 < chosen }
+    displacedPort = settings.port == nil && !opened.wasAdopted ? skipped.min() : nil
     guard paths != nil else { return try RoutingSocket().deleteLink(settings.device) }
     // The mesh's port may have changed while the device was being opened.
-    if let port = settings.port, try opened.device.read().port != port {
+    if let port = settings.port, chosen != port {
       try opened.device.setIdentity(privateKey: settings.privateKey, port: port)
     }
     (link, isConfigured) = (opened, false)

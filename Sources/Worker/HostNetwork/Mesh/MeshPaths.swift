@@ -13,6 +13,8 @@ struct MeshPaths {
     var wantedSince: Duration?
     /// The last probe from the peer, and when it arrived.
     var status: (probe: MeshProbe, at: Duration)?
+    /// The port that the peer has left since the last tick.
+    var formerPort: UInt16?
   }
 
   /// The bytes that WireGuard adds to a packet over IPv4.
@@ -50,23 +52,18 @@ struct MeshPaths {
     }
   }
 
-  /// - Returns: the actions that update the endpoints of peers whose port has changed.
-  @discardableResult
-  mutating func replan(_ new: MeshPlan) -> [Action] {
+  /// The next tick updates the endpoints of peers whose port has changed, because WireGuard may have learned a better
+  /// endpoint since the last one.
+  mutating func replan(_ new: MeshPlan) {
     let old = exchange(&plan, with: new)
     peers = new.peers.mapValues { peer in
       old.peers[peer.id]?.publicKey == peer.publicKey ? peers[peer.id] ?? Peer() : Peer()
     }
-    var actions: [Action] = []
-    for (id, peer) in new.peers.sorted(on: \.key) {
+    for (id, peer) in new.peers {
       guard let before = old.peers[id]?.port, before != peer.port else { continue }
       if surroundings.remembered[id]?.port == Int(before) { surroundings.remembered[id]?.port = Int(peer.port) }
-      // Update an endpoint only if it still has the peer's old port. Any other port is either a NAT mapping or the new
-      // port, which WireGuard has already learned.
-      guard let endpoint = peers[id]?.path.endpoint, endpoint.port == before else { continue }
-      actions.append(.move(id, HostPort(host: endpoint.host, port: Int(peer.port))))
+      if peers[id]?.formerPort == nil { peers[id]?.formerPort = before }
     }
-    return actions
   }
 
   /// Probes all connected peers, so that their WireGuard devices learn this node's new port.
@@ -104,6 +101,11 @@ struct MeshPaths {
     var actions: [Action] = []
     for (id, reading) in readings.sorted(on: \.key) {
       guard var peer = peers[id], let description = plan.peers[id] else { continue }
+      // Update an endpoint only if it still has the peer's old port. Any other port is either a NAT mapping or the new
+      // port, which WireGuard has already learned.
+      if let former = peer.formerPort.take(), let endpoint = reading.endpoint, endpoint.port == former {
+        actions.append(.move(id, HostPort(host: endpoint.host, port: Int(description.port))))
+      }
       let isWanted = isWanted(id, now: now)
       let isNew = isWanted && peer.wantedSince == nil
       // When this node starts to need a peer, discard the peer's old status, which has not been kept up to date.

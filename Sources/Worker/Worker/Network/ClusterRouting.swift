@@ -82,7 +82,10 @@ package actor ClusterRouting {
   }
 
   func take(_ state: Assignment) {
-    publishedUDPPorts.formUnion(state.tasks.updated.flatMap(\.udpHostPorts))
+    publishedUDPPorts.formUnion(state.tasks.updated.flatMap(\.spec.ports.udpHostPorts))
+    for case .endpoint(let endpoint) in state.network.updated {
+      publishedUDPPorts.formUnion(endpoint.meshPorts.udpHostPorts)
+    }
     let before = standbyNodes
     state.apply(\.standbys, to: &standbyNodes) { [$0.primary, $0.standbyNode].compactMap(\.self) }
     if standbyNodes != before { work.send() }
@@ -120,7 +123,7 @@ package actor ClusterRouting {
       attached[container.id] = addresses[container.id].map { Attachment(task: container.task.id, address: $0) }
     }
     serving = addresses.filter { id, _ in running.contains { $0.isServing && $0.container.id == id } }
-    publishedUDPPorts.formUnion(running.flatMap(\.container.task.udpHostPorts))
+    publishedUDPPorts.formUnion(running.flatMap(\.container.task.spec.ports.udpHostPorts))
     if router.range != nil {
       try await join()
       // The previous daemon's kernel rules may still route to any known task, so tell the peers that all are in use.
@@ -282,6 +285,6 @@ package actor ClusterRouting {
   }
 }
 
-extension ClusterTask {
-  fileprivate var udpHostPorts: [UInt16] { spec.ports.filter { $0.transport == .udp }.map(\.hostPort) }
+extension [PublishedPort] {
+  fileprivate var udpHostPorts: [UInt16] { filter { $0.transport == .udp }.map(\.hostPort) }
 }

@@ -23,17 +23,29 @@ struct MeshPortTests {
     return paths
   }
 
+  /// - Parameter endpoint: what the device has when the peer's second port becomes known.
+  private func movesAfterNewPort(_ paths: inout MeshPaths, at endpoint: String) throws -> [HostPort] {
+    paths.replan(try plan(peerPort: 24784))
+    let reading = PeerPath.Reading(endpoint: HostPort(endpoint), receivedBytes: 200)
+    return paths.tick(["n2": reading], now: .milliseconds(100)).compactMap {
+      if case .move(_, let target) = $0 { target } else { nil }
+    }
+  }
+
   @Test func aPeerEndpointIsUpdatedWhenThePeerChangesItsMeshPort() throws {
     var paths = try connected(at: "192.168.0.2:51820")
     #expect(paths.dialedHosts(of: "n2") == ["192.168.0.2"])
-    let actions = paths.replan(try plan(peerPort: 24784))
-    #expect(actions == [.move("n2", HostPort(host: "192.168.0.2", port: 24784))])
+    #expect(try movesAfterNewPort(&paths, at: "192.168.0.2:51820") == [HostPort(host: "192.168.0.2", port: 24784)])
+  }
+
+  @Test func anEndpointThatWireGuardHasJustLearnedIsKept() throws {
+    var paths = try connected(at: "192.168.0.2:51820")
+    #expect(try movesAfterNewPort(&paths, at: "203.0.113.7:24784").isEmpty)
   }
 
   @Test func aWorkerBehindNATNeedsNoOpenPort() throws {
     var paths = try connected(at: "203.0.113.7:40000")
     #expect(paths.dialedHosts(of: "n2").isEmpty)
-    let actions = paths.replan(try plan(peerPort: 24784))
-    #expect(actions.isEmpty)
+    #expect(try movesAfterNewPort(&paths, at: "203.0.113.7:40000").isEmpty)
   }
 }
