@@ -10,6 +10,9 @@ package struct Checkout: Sendable {
   let owner: Account
 
   var gitDirectory: String { "\(path)/.git" }
+  var passLock: String { "\(gitDirectory)/warren-pass.lock" }
+  /// A deploy is a process of its own, and outlives a pass that is killed.
+  var deployLock: String { "\(gitDirectory)/warren-deploy.lock" }
 
   /// - Throws: unless `directory` is the top of a working tree that has its own `.git` directory.
   package init(_ directory: String) throws(WarrenError) {

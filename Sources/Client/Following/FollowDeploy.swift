@@ -24,7 +24,7 @@ package struct FollowDeploy {
   /// - Parameter deploy: performs the request as `stack deploy` does.
   /// - Throws: only if no outcome was recorded.
   package func run(stack name: String, deploy: (DeployRequest) async throws -> Void) async throws {
-    let lock = try CheckoutLock(.deploy, of: checkout)
+    let lock = try FileLock(checkout.deployLock)
     try await lock.take()
     var state = try await site.read()
     if let update = state.stacks.first(where: { $0.name == name && !$0.updateID.isEmpty })?.updateID {

@@ -24,12 +24,12 @@ package struct FollowPass {
   }
 
   package func run() async throws {
-    let lock = try CheckoutLock(.pass, of: checkout)
+    let lock = try FileLock(checkout.passLock)
     guard lock.tryToTake() else {
       throw WarrenError(.conflict, "another pass over \(checkout.path) is under way; wait for it")
     }
     // A merge must not change the files under a deploy that a killed pass has left running.
-    try await CheckoutLock(.deploy, of: checkout).take()
+    try await FileLock(checkout.deployLock).take()
     let (stacks, writablePaths) = try await site.read()
     if let name = options.forcedStack, !stacks.contains(where: { $0.name == name }) {
       throw WarrenError(

@@ -58,7 +58,11 @@ package struct BuildahStore: Sendable {
       do {
         let held = try await store.images().filter { !$0.holds.isEmpty }
         if held.isEmpty { continue }
-        try await store.release(in: held.filter { isOld($0.createdAt) }) { includingNamed || !isOfCommand($0) }
+        let old = held.filter { isOld($0.createdAt) }
+        if try await !store.release(in: old, where: { includingNamed || !isOfCommand($0) }) {
+          Terminal.warn("\(store.program)'s store is in use, so nothing was removed from it; prune after the build")
+          continue
+        }
         let count = held.count - (try await store.images().count { !$0.holds.isEmpty })
         if count > 0 { lines.append("\(count) of the images in \(store.program)'s store") }
       } catch {
@@ -68,7 +72,24 @@ package struct BuildahStore: Sendable {
     return lines
   }
 
-  /// Names a build's image, holds all that the build used, and releases what the service's earlier builds held.
+  /// Runs `body` while no other Warren process of this user removes an image. The builder's listings and builds fail
+  /// with "image not known" or "layer not known" if any image disappears meanwhile, even an unrelated one.
+  func withoutRemovals<Result>(_ body: () async throws -> Result) async throws -> Result {
+    guard let lock = Self.lock() else { return try await body() }
+    try await lock.take(shared: true)
+    let result = try await body()
+    lock.release()
+    return result
+  }
+
+  /// Nil for a user without a writable home directory, who can still build.
+  private static func lock() -> FileLock? {
+    guard let directory = try? ContextDirectory(), (try? directory.prepare()) != nil else { return nil }
+    return try? FileLock("\(directory.path)/builds.lock")
+  }
+
+  /// Names a build's image, and holds all that the build used. Releases what the service's earlier builds held, or
+  /// leaves that to its next build if the store is in use.
   /// - Parameters:
   ///   - image: nil if the build failed. It then replaces only the steps of an earlier failed build.
   ///   - before: the store's images before the build.
@@ -103,11 +124,17 @@ package struct BuildahStore: Sendable {
     }
   }
 
-  private func release(in images: [Image], where isReleased: (BuildName) -> Bool) async throws {
+  /// - Returns: false if the store is in use. A removal does not wait, because another project may build for an hour.
+  @discardableResult
+  private func release(in images: [Image], where isReleased: (BuildName) -> Bool) async throws -> Bool {
     let names = images.flatMap { $0.names(releasing: isReleased) }
-    if names.isEmpty { return }
+    if names.isEmpty { return true }
+    let lock = Self.lock()
+    if lock?.tryToTake() == false { return false }
     // These statuses mean that a container uses an image, or that it is gone already. The others are still removed.
     try await LocalProgram.output(program, ["rmi"] + names, tolerating: [1, 2, 125], to: "remove earlier builds")
+    lock?.release()
+    return true
   }
 
   private static func owner(of hold: BuildName) -> String {
@@ -125,7 +152,9 @@ package struct BuildahStore: Sendable {
 
   func images() async throws -> [Image] {
     let arguments = ["images", "--all", program == "podman" ? "--format=json" : "--json"]
-    let output = try await LocalProgram.output(program, arguments, to: "list the images of \(program)")
+    let output = try await withoutRemovals {
+      try await LocalProgram.output(program, arguments, to: "list the images of \(program)")
+    }
     return try Self.images(inJSON: output)
   }
 

@@ -30,12 +30,13 @@ struct BuildahTool: BuildTool {
       let registries = Set(job.bases.map(\.registry) + [ImageReference.defaultRegistry])
       let settings = try BuildahRegistries(registries.sorted(), from: HostDirectories()).write(in: directory)
       let arguments = try arguments(of: job, in: directory, names: Set(before.flatMap(\.names)))
-      return try await LocalProgram.read(
-        program, arguments, environment: job.arguments.environment.merging(settings) { $1 }, to: job.action
-      ) { line in
-        log.read(line)
-        outage.read(line)
-        held.show(line)
+      let environment = job.arguments.environment.merging(settings) { $1 }
+      return try await store.withoutRemovals {
+        try await LocalProgram.read(program, arguments, environment: environment, to: job.action) { line in
+          log.read(line)
+          outage.read(line)
+          held.show(line)
+        }
       }
     }
     let id = succeeded ? log.image : nil
