@@ -87,7 +87,9 @@ struct UsageLog: Sendable {
       period.memoryBytes / 1024, period.memoryPeak.value / 1024,
     ]
     let totals = [period.networkReceivedBytes, period.networkSentBytes, period.diskReadBytes, period.diskWrittenBytes]
-    let numbers = ages + means.map { Int64(exactly: $0.rounded()) ?? 0 } + totals + [period.diskFreeBytes ?? -1]
+    let rounded: [Int64] = means.map { Int64(exactly: $0.rounded()) ?? 0 }
+    let free: Int64 = period.diskFreeBytes ?? -1
+    let numbers: [Int64] = ages + rounded + totals + [free]
     return ([name] + numbers.map(String.init)).joined(separator: ",")
   }
 
