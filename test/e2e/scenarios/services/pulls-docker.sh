@@ -11,16 +11,22 @@ require "Docker runs" docker_start
 require "and Warren" starts h1 cluster init --node-id h1
 require "the line is slow" slow_down_line
 
-# measure NAME COMMAND...: prints what the pull cost.
-measure() {
-  local began=$SECONDS
-  hub_publish "library/$1:1" "$1" 1 5 5
-  check "$1 finishes" pull_through_outages "library/$1:1" "${@:2}" "$1:1"
+# print_cost NAME: of the pull that started at $began.
+print_cost() {
   echo "        $((SECONDS - began)) s, $(hub_manifest_gets) GETs, $(hub_sent_at_most 110 "library/$1:1" || true)"
 }
-measure docker "$MACHINE/bin/docker" pull
+for name in docker warren; do hub_publish "library/$name:1" $name 1 5 5; done
+
+# Docker gives up if the change of address resets a connection. Warren is compared with its first attempt either way.
+began=$SECONDS
+pull_through_outages library/docker:1 "$MACHINE/bin/docker" pull docker:1 >/dev/null || echo "        Docker gave up"
+print_cost docker
 docker_gets=$(hub_manifest_gets)
-measure warren "$WARREN" image pull
+check "Docker finishes, at the latest on a second attempt" on_host docker pull docker:1
+
+began=$SECONDS
+check "Warren finishes on its first" pull_through_outages library/warren:1 "$WARREN" image pull warren:1
+print_cost warren
 check "Warren needs no more GETs of manifests" test "$(hub_manifest_gets)" -le "$docker_gets"
 check "and at most 1.1 times the image" hub_sent_at_most 110 library/warren:1
 
