@@ -1,5 +1,7 @@
 import ClusterModel
 import ClusterStore
+import Consensus
+import NIOConcurrencyHelpers
 import Testing
 
 @testable import Conditions
@@ -47,6 +49,18 @@ import Testing
     failure.nodes = nodes
     let inputs = ConditionInputs(view: site.cluster.view, now: site.cluster.now, failingLoops: [failure])
     return Conditions.find(inputs).contains { $0.id == failure.id && $0.isExplained }
+  }
+
+  @Test(arguments: [true, false]) func aManagerShowsTheFaultsThatItCannotStore(isLogFull: Bool) {
+    var overview = RaftOverview.alone
+    overview.isDiskFull = isLogFull
+    let reader = ConditionReader(store: ClusterStore(now: { .epoch })) { [overview] in overview }
+    var faults = NodeFaults()
+    faults.isDiskFull = true
+    faults.largestItems = [DiskItem(.log, name: "web.1", id: "t")]
+    reader.ownFaults.withLockedValue { $0 = ("n1", faults) }
+    let summaries = reader.conditions(in: site.cluster.view).map(\.summary)
+    #expect(summaries.contains { $0.contains("largest: the log of web.1") } == isLogFull, "\(summaries)")
   }
 
   @Test(arguments: [(2 << 30, "warren volume delete --now"), (1 << 20, "du -ah /srv/films")] as [(Int64, String)])

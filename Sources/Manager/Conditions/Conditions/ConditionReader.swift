@@ -18,6 +18,8 @@ package final class ConditionReader: Sendable {
   /// Filled by `StandbyLoops` while this manager leads.
   package let replicas = ReplicaMonitor()
   package let loopFailures = LoopFailures()
+  /// The faults that this manager last found on its own node. It cannot store them while its disk is full.
+  package let ownFaults = NIOLockedValueBox<(node: NodeID, faults: NodeFaults)?>(nil)
 
   package init(store: ClusterStore, overview: @escaping @Sendable () -> RaftOverview) {
     self.store = store
@@ -30,9 +32,15 @@ package final class ConditionReader: Sendable {
 
   /// - Parameter earlier: an earlier result for this same view. The services that were well then are skipped.
   func conditionsAndNews(in view: StoreView, after earlier: [Condition]? = nil) -> [Condition] {
-    Conditions.find(
+    let raft = overview()
+    var view = view
+    if raft.isDiskFull, let own = ownFaults.withLockedValue({ $0 }), var node = view.node(own.node) {
+      node.faults = own.faults
+      view.set(node)
+    }
+    return Conditions.find(
       ConditionInputs(
-        view: view, now: store.now(), raft: overview(), failoverObstacles: failoverObstacles.withLockedValue { $0 },
+        view: view, now: store.now(), raft: raft, failoverObstacles: failoverObstacles.withLockedValue { $0 },
         onsets: onsets.withLockedValue { $0 }, replicas: replicas.reports(of: view.standbyGroups, now: store.now()),
         failingLoops: loopFailures.conditions, outdatedCopies: outdatedCopies.withLockedValue { $0 },
         troubledSubjects: earlier.map { Set($0.map(\.subject)) }))

@@ -10,6 +10,7 @@ import Listeners
 import Logging
 import ManagerAPI
 import ManagerCore
+import NIOConcurrencyHelpers
 import NodeMembership
 import Observability
 import ProgramSupport
@@ -74,6 +75,10 @@ struct ManagerRole: NodeRole {
   }
 
   func renewReserve() async throws { try await membership.storage.renewReserve() }
+
+  func note(_ faults: NodeFaults) {
+    control.duties.conditionReader.ownFaults.withLockedValue { $0 = (configuration.nodeID, faults) }
+  }
 
   func session(over network: NetworkSession) -> any ManagerSession {
     LocalFirstSession(

@@ -83,6 +83,7 @@ struct FaultWatch: Service {
         let stoppedBefore = exchange(&stopped, with: await stoppedHelpers())
         faults.failedHelpers = stopped.intersection(stoppedBefore).sorted()
         suspects = unreachable
+        role.note(faults)
         await report(faults)
       }
     }

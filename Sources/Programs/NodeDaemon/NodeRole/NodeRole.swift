@@ -22,6 +22,8 @@ protocol NodeRole: Sendable {
 
   /// Reserves disk space for the writes that the role must still make when the disk is full.
   func renewReserve() async throws
+  /// Receives each result of `FaultWatch`, whether or not the cluster can store it.
+  func note(_ faults: NodeFaults)
   /// The session that this node's agent uses.
   func session(over network: NetworkSession) -> any ManagerSession
   /// - Parameter worker: nil when the node runs no containers.

@@ -41,6 +41,8 @@ struct WorkerRole: NodeRole {
 
   func renewReserve() {}
 
+  func note(_ faults: NodeFaults) {}
+
   func session(over network: NetworkSession) -> any ManagerSession { network }
 
   func parts(worker: WorkerNode?, doubts: Doubts) throws -> RoleParts {
