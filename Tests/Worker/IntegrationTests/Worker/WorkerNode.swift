@@ -73,10 +73,13 @@ struct WorkerNode: Sendable {
     configuration.diskInterval = nil
     // Tests that move the clock are about the sweep, so turn off the periodic checks of containerd.
     if sweepInterval != nil { configuration.engineLooks = nil }
+    let journal = try Journal(path: journalPath)
+    // The next worker may be another process, which an open journal would lock out.
+    defer { journal.close() }
     let agent = Agent(
       configuration: configuration, runtime: runtime,
       reconcilers: try reconcilers(volumes: volumes, copies: copies, hasUpkeep: sweepInterval == nil), session: manager,
-      journal: try Journal(path: journalPath), clock: clock, now: { Self.now() }, logger: logger)
+      journal: journal, clock: clock, now: { Self.now() }, logger: logger)
     let work = Task { try await agent.run() }
     let result: Result<R, any Error>
     let operations = WorkerOperations(
