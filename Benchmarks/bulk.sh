@@ -90,6 +90,19 @@ follow_tail() {
   }
 }
 log_tail() { timed follow_tail "${1:-app}"; }
+# has_page SERVICE TIME: the dashboard sends a page of the lines before that time.
+has_page() {
+  local url
+  url="$(cat "$MACHINE/url")feeds/logs?name=warren_$1&count=1000&before=$2"
+  grep -m 1 '^data: {"edge":"' < <(on_host curl -sN -m 20 "$url" 2>/dev/null)
+}
+# log_range SERVICE: a page from the middle of the log.
+log_range() {
+  local middle
+  middle=$(compose logs -t --no-log-prefix "$1" | awk '{ times[NR] = $1 } END { print times[int(NR / 2)] }')
+  timed has_page "$1" "$middle"
+  on_host pkill -x curl || true
+}
 measure_logs() {
   seq -f '192.0.2.7 - - "GET /api/items?page=2 HTTP/1.1" 200 5120 "Mozilla/5.0" request %.0f took 12 ms' $lines >"$data/lines"
   row "write a million lines" log_write
@@ -108,6 +121,10 @@ measure_logs() {
   compare "logs --since, against a tenth of the log, ms" log_since "log_since small"
   row "logs --tail 100 -f" log_tail
   compare "logs --tail 100 -f, against a tenth of the log, ms" log_tail "log_tail small"
+  on_host "$WARREN" dashboard >"$MACHINE/url" 2>/dev/null &
+  disown
+  eventually 30 grep -q http "$MACHINE/url"
+  compare "the dashboard's range, against a tenth of the log, ms" "log_range app" "log_range small"
 }
 
 # busybox's wc is slower than either side, so dd counts the bytes.
