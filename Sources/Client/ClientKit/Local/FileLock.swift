@@ -20,6 +20,7 @@ package struct FileLock: ~Copyable {
     flock(descriptor, (shared ? LOCK_SH : LOCK_EX) | LOCK_NB) == 0
   }
 
+  /// Polls, because a blocking flock(2) would hold a thread of the shared pool, and could not be cancelled.
   package func take(shared: Bool = false) async throws {
     while !tryToTake(shared: shared) { try await Task.sleep(for: .milliseconds(200)) }
   }
