@@ -229,8 +229,8 @@ let package = Package(
     library(
       "Manager/Protection",
       [
-        "ClusterModel", "ClusterSecurity", "ClusterStore", "DataRules", "ManagerCore", "OCI", "Orchestration", "Restic",
-        "Stacks", "WarrenAPI", "WarrenProto", .logging, .nioConcurrency, .protobuf,
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "DataRules", "FileCopy", "ManagerCore", "OCI",
+        "Orchestration", "Restic", "Stacks", "WarrenAPI", "WarrenProto", .logging, .nioConcurrency, .protobuf,
       ],
       small),
     library(
@@ -249,6 +249,12 @@ let package = Package(
         .nioConcurrency, .x509,
       ]),
     library(
+      "Manager/Forecast",
+      [
+        "ClusterModel", "ClusterStore", "DataRules", "Ingress", "ManagerCore", "NodeMembership", "Orchestration",
+        "Protection", "Stacks", "WarrenAPI", "WarrenProto", .nioConcurrency, .protobuf,
+      ]),
+    library(
       "Manager/Dispatching",
       [
         "ClusterModel", "ClusterStore", "Conditions", "DataRules", "GRPCSupport", "Ingress", "ManagerCore",
@@ -265,7 +271,8 @@ let package = Package(
     library(
       "Manager/Leader",
       [
-        "ClusterModel", "ClusterStore", "Conditions", "Consensus", "DataRules", "Dispatching", "Ingress", "Lego",
+        "ClusterModel", "ClusterStore", "Conditions", "Consensus", "DataRules", "Dispatching", "Forecast", "Ingress",
+        "Lego",
         "ManagerCore", "NodeMembership", "Protection", "Stacks", .logging, .nioConcurrency, .lifecycle,
       ],
       small),
@@ -274,8 +281,9 @@ let package = Package(
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "OCI",
         "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership", "Conditions", "Dispatching",
-        "AccessControl", "Leader", "Orchestration", .asyncAlgorithms, .nioHPACK,
-        "ImageArchives", "Listeners", "LogFiles", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto", .nioHTTP2,
+        "AccessControl", "Forecast", "Leader", "Orchestration", .asyncAlgorithms, .nioHPACK,
+        "FileCopy", "ImageArchives", "Listeners", "LogFiles", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto",
+        .nioHTTP2,
         .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .protobuf, .x509,
       ]),
 
@@ -312,7 +320,7 @@ let package = Package(
         "ClusterModel", "ClusterSecurity", "Containerd", "DockerAPI", "GRPCSupport", "HealthProbes", "HostNetwork",
         "LogFiles", "OCI", "FileCopy", "Listeners", "Orchestration", "Restic", "Sockets", "VolumeStorage", "WarrenAPI",
         "WarrenProto", .crypto, .grdb, .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency,
-        .protobuf, "DiskReserve", "HTTPServing", .httpTypes, .hummingbird,
+        .protobuf, "DiskReserve", "HTTPServing", .httpTypes, .hummingbird, "CLinux",
       ]),
 
     library("Client/Manifests", ["ClusterModel", "OCI", .yams], small),
@@ -363,9 +371,9 @@ let package = Package(
     library(
       "Client/Takeover",
       [
-        "ClientKit", "ClusterModel", "ClusterSecurity", "CommandKit", "Deploying", "Manifests", "OCI", "ProgramSupport",
-        "WarrenAPI", "WarrenProto",
-        .lifecycle, .protobuf, .systemPackage, .yams,
+        "ClientKit", "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "Deploying", "Manifests", "OCI",
+        "ProgramSupport", "WarrenAPI", "WarrenProto",
+        .lifecycle, .nioCore, .protobuf, .systemPackage, .yams,
       ],
       small),
     library(
@@ -529,7 +537,7 @@ let package = Package(
       [
         "ClientKit", "ClusterModel", "CommandKit", "Deploying", "DockerCommands", "FileCopy", "Following",
         "ImageArchives", "Machines", "Manifests", "ManifestTestKit", "OCI", "ProgramSupport", "RegistryHosts",
-        "Takeover", "WarrenAPI", "WarrenProto", .argumentParser, .nioConcurrency, .protobuf,
+        "Takeover", "WarrenAPI", "WarrenProto", .argumentParser, .nioConcurrency, .nioCore, .protobuf,
       ]),
     tests("Worker/DockerAPITests", ["DockerAPI", "ClusterModel"]),
     tests("Worker/ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),
@@ -584,6 +592,12 @@ let package = Package(
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "Conditions", "Consensus", "ManagerCore", "ManagerTestKit",
         "NodeMembership", "Raft", "TestKit", .crypto, .nioConcurrency,
+      ]),
+    tests(
+      "Manager/ForecastTests",
+      [
+        "ClusterModel", "ClusterStore", "Conditions", "DataRules", "Forecast", "ManagerCore", "ManagerTestKit",
+        "Protection", "Stacks", "TestKit", "WarrenAPI", "WarrenProto", .logging, .protobuf,
       ]),
     tests(
       "Manager/DispatchingTests",

@@ -78,6 +78,7 @@ nav:
       - reference/new-images.md
       - reference/data.md
       - reference/standbys.md
+      - reference/losses.md
       - reference/backups.md
       - reference/networking.md
       - reference/ingress.md
@@ -102,8 +103,11 @@ nav:
       - design/copies.md
       - design/backup-repair.md
       - design/failover.md
+      - design/shared-storage.md
+      - design/forecast.md
       - design/security.md
       - design/takeover.md
+      - design/following.md
       - design/history.md
       - design/child-processes.md
       - adr/README.md

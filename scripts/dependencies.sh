@@ -69,6 +69,7 @@ for purpose in "$@"; do
       need ssh openssh-client
       need_file '/usr/lib/*/libwrap.so.0' libwrap0
       need musl-gcc musl-tools
+      need bindfs bindfs
       need mkfs.xfs xfsprogs
       need mkfs.btrfs btrfs-progs
       # For the dockerd that the takeover's scenario unpacks.

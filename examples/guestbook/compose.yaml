@@ -35,6 +35,7 @@ volumes:
   data:
     x-warren:
       # Copied every minute. A failover loses the writes since the last copy.
+      # With auto, the service stops while no lease can be had.
       standby: {failover: auto}
 
 secrets:

@@ -18,7 +18,10 @@ warren_on() { on "$1" $(program_on "$1") "${@:2}"; }
 m1() { warren_on h1 "$@"; }
 
 # start_containerd HOST: a worker uses the system's containerd, so the image can be imported before its tasks start.
-start_containerd() {
+start_containerd() { start_bare_containerd "$1" && import_web_image "$1"; }
+
+# start_bare_containerd HOST: the same without the image.
+start_bare_containerd() {
   # containerd keeps the real time, so the worker's leases have already expired. Keep garbage collection away.
   cat >"$MACHINE/containerd.toml" <<'TOML'
 version = 2
@@ -32,7 +35,7 @@ mutation_threshold = 1000000
 TOML
   on "$1" setsid containerd --config "$MACHINE/containerd.toml" </dev/null >>"$log/containerd.out" 2>&1 &
   disown
-  eventually 30 on "$1" test -S /run/containerd/containerd.sock && import_web_image "$1"
+  eventually 30 on "$1" test -S /run/containerd/containerd.sock
 }
 # Replaces the function of fleet.sh, which addresses a containerd that Warren started.
 c() { on "$1" ctr --namespace warren "${@:2}"; }

@@ -108,6 +108,9 @@ create_site_alerts() {
 
 # `local` gets the later backup, so that restores choose it, and its copy of the cluster's state knows of the damage.
 create_site_backups() {
+  local directory
+  # restic tunes a key's cost to the recording machine, and the gate would pay that in each of its runs.
+  for directory in "$repository"{/spare,}; do "$E2E/helpers/quick-repository.py" "$directory" "$MACHINE/password"; done
   require "a destination is added" m1 backup add spare /srv/spare --password-file "$MACHINE/password" \
     --schedule '0 4 1 7 *' --max-freeze 20s --verify-every 90d --drill '0 5 1 7 *' --bandwidth 50MiB
   require "and gets a backup" m1 backup run

@@ -31,6 +31,14 @@ source "$COMPATIBILITY/record-server.sh"
 source "$COMPATIBILITY/histories.sh"
 # shellcheck source=test/compatibility/restored.sh
 source "$COMPATIBILITY/restored.sh"
+# shellcheck source=test/compatibility/following.sh
+source "$COMPATIBILITY/following.sh"
+# shellcheck source=test/compatibility/downloads.sh
+source "$COMPATIBILITY/downloads.sh"
+# shellcheck source=test/compatibility/shared-paths.sh
+source "$COMPATIBILITY/shared-paths.sh"
+# shellcheck source=test/compatibility/office.sh
+source "$COMPATIBILITY/office.sh"
 
 out=$MACHINE/recorded
 mkdir -p "$out"/{fixtures,expected,surface}
@@ -105,6 +113,14 @@ query = 'SELECT count(*) FROM entries, snapshot WHERE snapshot."index" > 0 AND e
 sys.exit(sqlite3.connect(sys.argv[1]).execute(query).fetchone()[0] == 0)
 PYTHON
 }
+# has_newest_format BACKUP: a snapshot's format is one more than the highest feature level that its cluster has used.
+has_newest_format() {
+  local format
+  # After a line and a header with its length comes the snapshot, whose first field is the format.
+  format=$(python3 -c 'import sys; data = sys.stdin.buffer.read().partition(b"\n")[2]
+print(data[4 + int.from_bytes(data[:4]) + 1])' <"$out/fixtures/$1") &&
+    equal "$format" "$(jq '.description.featureLevel + 1' "$out/expected/manager.json")"
+}
 pack() { tar --sort=name --numeric-owner -C "$2" "${@:3}" -czf "$out/fixtures/$1.tar.gz" .; }
 
 section "commands and API"
@@ -178,6 +194,7 @@ for file in "$release"/files/*.yaml; do
 done
 require "the image from Docker" export_wiki_image "$out/expected"
 require "backup" m1 cluster backup "$out/fixtures/backup"
+require "it has the newest format" has_newest_format backup
 require "the manager stops" ends TERM h1
 require "its log has a snapshot and later entries" has_snapshot_and_entries
 fleet_power_off h2
@@ -192,6 +209,7 @@ fleet_down
 record_site
 record_server
 record_restored
+record_office
 require "every field of the spec is in use" uses_every_spec_field
 
 rm -rf "$release"/{fixtures,expected,surface}

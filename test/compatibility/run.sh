@@ -31,6 +31,14 @@ source "$COMPATIBILITY/check-server.sh"
 source "$COMPATIBILITY/histories.sh"
 # shellcheck source=test/compatibility/restored.sh
 source "$COMPATIBILITY/restored.sh"
+# shellcheck source=test/compatibility/following.sh
+source "$COMPATIBILITY/following.sh"
+# shellcheck source=test/compatibility/downloads.sh
+source "$COMPATIBILITY/downloads.sh"
+# shellcheck source=test/compatibility/shared-paths.sh
+source "$COMPATIBILITY/shared-paths.sh"
+# shellcheck source=test/compatibility/office.sh
+source "$COMPATIBILITY/office.sh"
 
 # still_offers NAME COMMAND...: it prints each line of surface/NAME.txt, except those in removed.txt.
 still_offers() {
@@ -151,12 +159,22 @@ check_manager() {
   check "the manager keeps its settings" keeps_settings h1 manager
 }
 
+# A dry run mostly waits, so they run at the same time.
 check_files() {
-  local file
+  local file name
+  local -A dry_runs
   for file in "$release"/files/*.yaml; do
-    check "every key in ${file##*/} has its recorded effect" matches "$(basename "$file" .yaml)" view_file h1 "$file"
+    name=$(basename "$file" .yaml)
+    view_file h1 "$file" >"$log/$name.json" 2>"$log/$name.log" &
+    dry_runs[$name]=$!
+  done
+  for name in "${!dry_runs[@]}"; do
+    check "every key in $name.yaml has its recorded effect" has_recorded_effect "$name" "${dry_runs[$name]}"
   done
 }
+
+# has_recorded_effect NAME PID
+has_recorded_effect() { wait "$2" && matches "$1" cat "$log/$1.json"; }
 
 check_contexts() {
   rm -rf "$XDG_CONFIG_HOME"
@@ -342,3 +360,4 @@ can_run_images || exit 0
 if has_site; then check_site; fi
 if has_server; then check_server; fi
 if has_restored && $checks_all; then check_restored; fi
+if has_office && $checks_all; then check_office; fi

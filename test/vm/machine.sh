@@ -56,6 +56,7 @@ second() { address=192.168.78.3 work=$work/second number=1 hostname=second qemu=
 # A fresh disk with another address. It does not know the name of the first VM.
 second_boot() {
   local first=$qemu status=0
+  rm -rf "${work:?}/second"
   mkdir "$work/second"
   cp --sparse=always --reflink=auto "$base/disk" "$work/second/disk"
   ln "$work/files.disk" "$work/second"

@@ -23,7 +23,7 @@ case $system in
   debian-12)
     on_node="install limits apparmor signals restart reboot power-cut volumes fence follow second-node firewall"
     on_node+=" package ssh-cluster"
-    on_fresh_disk="tutorial cgroup-v2"
+    on_fresh_disk="tutorial cgroup-v2 nfs"
     ;;
   debian-12-minimal)
     on_node=

@@ -34,7 +34,8 @@ package enum SpecFields {
     "starts_after_completion": "depends_on.service_completed_successfully", "backups": "x-warren.backup",
     "standbys": "x-warren.standby", "image_updates": "x-warren.update", "schedule": "x-warren.schedule",
     "https": "x-warren.https", "http": "x-warren.http", "mounts": "volumes", "restart": "deploy.restart_policy",
-    "ignore_image_health": "healthcheck.disable",
+    "ignore_image_health": "healthcheck.disable", "default_standby": "x-warren.standby",
+    "no_standby": "x-warren.standby.declined", "disposable": "x-warren.disposable",
   ]
 
   // Stored so that it is compiled once. It holds no closure, so sharing it is safe.
@@ -141,6 +142,8 @@ package enum SpecFields {
       if amount.nanoCPUs > 0 { found["deploy.resources.\(name).cpus"] = "\(Double(amount.nanoCPUs) / 1e9)" }
       if amount.memoryBytes > 0 { found["deploy.resources.\(name).memory"] = size(amount.memoryBytes) }
     }
+    // A policy of default values would otherwise have no line.
+    if spec.defaultStandby != nil { found["x-warren.standby"] = "true" }
     let shared = exchange(&spec.task.container.options.shmBytes, with: 0)
     if shared > 0 { found["shm_size"] = size(shared) }
     // A Compose health check becomes both a readiness and a liveness probe. Drop the duplicate, to show it once.

@@ -24,7 +24,8 @@ struct DashboardFeeds: Sendable {
     case .stack(let name, let days):
       let own: [@Sendable () async -> Void] = [{ await stack(name) }, { await operation(ofStack: name) }]
       await run({ await history.timeline(of: .stack(name), days: days) }, beside: own + [backups, standbys, hosts])
-    case .node(let name, let days): await run({ await history.timeline(of: .node(name), days: days) }, beside: [disks])
+    case .node(let name, let days):
+      await run({ await history.timeline(of: .node(name), days: days) }, beside: [disks, { await loss(of: name) }])
     case .moment(let subject, let time): await history.events(of: subject, around: time)
     case .history(let subject, let days): await history.usage(of: subject, days: days)
     case .logs(let subject, let lines):
@@ -115,6 +116,13 @@ struct DashboardFeeds: Sendable {
     query.disksOnly = true
     await parts.follow("disks", needing: "MeasureDisks", every: .seconds(15)) {
       try await client.measureDisks(query).map(EncodableMessage.init).json()
+    }
+  }
+
+  private func loss(of node: String) async {
+    await parts.follow("loss", needing: "ForecastLoss", watching: [.node, .service, .task], every: .seconds(10)) {
+      let isUp = try await client.allNodes(call).contains { $0.id == node && $0.state == .ready }
+      return try (isUp ? await client.loss(of: node, call) : .init()).json()
     }
   }
 

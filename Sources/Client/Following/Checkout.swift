@@ -13,6 +13,14 @@ package struct Checkout: Sendable {
   var passLock: String { "\(gitDirectory)/warren-pass.lock" }
   /// A deploy is a process of its own, and outlives a pass that is killed.
   var deployLock: String { "\(gitDirectory)/warren-deploy.lock" }
+  /// The temporary files of passes, such as the export of a commit.
+  var passDirectory: String { "\(gitDirectory)/warren-pass" }
+  /// The record of each `FileSwitch` that has not ended.
+  var switchDirectory: String { "\(gitDirectory)/warren-switch" }
+  /// For each stack that waits, the reasons that a pass has shown.
+  var shownDirectory: String { "\(gitDirectory)/warren-shown" }
+  /// What a pass has replaced or deleted, and git does not hold.
+  var keptDirectory: String { "\(gitDirectory)/warren-kept" }
 
   /// - Throws: unless `directory` is the top of a working tree that has its own `.git` directory.
   package init(_ directory: String) throws(WarrenError) {

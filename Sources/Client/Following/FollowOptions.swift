@@ -7,8 +7,12 @@ package struct FollowOptions: Sendable {
   var rehearses: Bool
   /// A shell command that runs its last argument, with more variables.
   var wrapper: String?
-  /// A stack to deploy without a rehearsal, even if its commit has failed.
+  /// The wrappers of single stacks, in place of `wrapper`. An empty one means none.
+  package var stackWrappers: [String: String] = [:]
+  /// A stack to deploy now, with its owner's consent to whatever it waits for.
   package var forcedStack: String?
+  /// A stack to try again now, with all checks.
+  package var retriedStack: String?
   let client: ClientSettings
 
   package init(rehearses: Bool, wrapper: String?, client: ClientSettings) {
@@ -23,23 +27,28 @@ package struct FollowOptions: Sendable {
     var options = self
     options.rehearses = rehearses || follower.rehearses
     if wrapper == nil, !follower.wrapper.isEmpty { options.wrapper = follower.wrapper }
+    options.stackWrappers.merge(follower.stackWrappers) { own, _ in own }
     return options
   }
 
   /// The command line of a pass with these options.
   func command(for checkout: String, program: String = "/proc/self/exe".realPath) -> [String] {
     let values = [
-      ("--wrap", wrapper), ("--deploy", forcedStack), ("--socket", client.socket.map(Checkout.absolute)),
+      ("--wrap", wrapper), ("--deploy", forcedStack), ("--retry", retriedStack),
+      ("--socket", client.socket.map(Checkout.absolute)),
       ("--manager", client.manager),
       ("--context", client.context), ("--timeout", client.timeout.map { DurationText.format($0) }),
     ]
     return [program, "stack", "follow", checkout] + (rehearses ? ["--rehearse"] : [])
       + values.compactMap { name, value in value.map { "\(name)=\($0)" } }
+      + stackWrappers.sorted(on: \.key).map { "--wrap-stack=\($0.key)=\($0.value)" }
   }
 
+  func wrapper(of stack: String) -> String? { (stackWrappers[stack] ?? wrapper).flatMap { $0.isEmpty ? nil : $0 } }
+
   /// The paths that the wrapper's words could name, as `secrets.env` in `sops exec-env secrets.env`.
-  func wrapperFiles(in directory: String) -> [String] {
-    (wrapper ?? "").split { $0.isWhitespace || "='\"".contains($0) }.map {
+  func wrapperFiles(of stack: String, in directory: String) -> [String] {
+    (wrapper(of: stack) ?? "").split { $0.isWhitespace || "='\"".contains($0) }.map {
       ($0.hasPrefix("/") ? String($0) : "\(directory)/\($0)").realPath
     }
   }

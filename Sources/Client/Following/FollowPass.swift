@@ -5,8 +5,11 @@ import Foundation
 package import WarrenAPI
 import WarrenProto
 
-/// One pass over a checkout: fetches, merges, and deploys the stacks whose files have changed. Each step leaves a state
-/// from which the next pass completes the work.
+/// One pass over a checkout: fetches, and deploys the stacks whose files have changed. See docs/design/following.md.
+///
+/// * A stack's live files change only with its deploy, after it has passed on an export of the commit.
+/// * The index has the version of each file that was last deployed. `HEAD` moves when no file is behind.
+/// * Each step leaves a state from which the next pass completes or undoes the work.
 package struct FollowPass {
   private let checkout: Checkout
   private let options: FollowOptions
@@ -19,8 +22,10 @@ package struct FollowPass {
     self.checkout = checkout
     self.isDryRun = isDryRun
     git = Git(checkout: checkout, timeout: options.client.timeout ?? .seconds(300))
-    site = try await FollowSite(checkout.path, client, options.client)
+    var site = try await FollowSite(checkout.path, client, options.client)
     self.options = options.inheriting(from: site.follower)
+    site.options = self.options
+    self.site = site
   }
 
   package func run() async throws {
@@ -28,54 +33,80 @@ package struct FollowPass {
     guard lock.tryToTake() else {
       throw WarrenError(.conflict, "another pass over \(checkout.path) is under way; wait for it")
     }
-    // A merge must not change the files under a deploy that a killed pass has left running.
-    try await FileLock(checkout.deployLock).take()
+    let unsettled = isDryRun ? [:] : try await recover()
     let (stacks, writablePaths) = try await site.read()
-    if let name = options.forcedStack, !stacks.contains(where: { $0.name == name }) {
+    for case let name? in [options.forcedStack, options.retriedStack] where !stacks.contains(where: { $0.name == name })
+    {
       throw WarrenError(
         .notFound, "stack \(name.quoted) was not deployed from \(checkout.path); see: warren stack list")
     }
     let access = WriteAccess(owner: checkout.owner, writablePaths: writablePaths)
-    var survey = try await StackSurvey(at: update(access), git, access, options)
-    var results: [Warren_V1_FollowReport.Result] = []
-    var due: [FollowSite.Stack] = []
-    var failed: [String] = []
+    let (target, commits) = try await fetch(access)
+    var survey = try await StackSurvey(at: target, git, access, options)
+    var steps: [String: FollowStep] = [:]
     for stack in stacks {
-      switch await survey.step(for: stack) {
-      case .held(let reason):
-        Terminal.safeLine("Stack \(stack.name) is skipped, because it is \(reason); a deploy by hand resumes it")
-      case .stillFailed(let failure):
-        Terminal.warn(
-          "stack \(stack.name) waits for a fix, or for --deploy \(stack.name): commit \(failure.commit): \(failure.reason)"
-        )
-      case .refused(let kind, let reason):
-        Terminal.safeNote("error: stack \(stack.name) is not deployed: \(reason)")
-        results.append(stack.result(at: survey.target, failure: (kind, reason)))
-        failed.append(stack.name)
-      case .unchanged: results.append(stack.result(at: survey.target))
-      case .deploy: due.append(stack)
-      }
+      steps[stack.name] = await survey.step(for: stack)
+      if let reason = unsettled[stack.name] { steps[stack.name] = .refused(.outage, reason: reason) }
     }
+    let results = stacks.compactMap { stack in steps[stack.name].flatMap { announce($0, of: stack, at: target) } }
     if case let files = survey.newProjects(beside: stacks), !files.isEmpty {
       Terminal.notes(["no stack follows \(files.abridgedList); to follow one, deploy it once by hand, on this machine"])
     }
+    let due = stacks.filter { if case .deploy = steps[$0.name] { true } else { false } }
+    var failed = results.filter(\.hasFailure).map(\.stack)
     if isDryRun {
+      for commit in commits { Terminal.safeLine("Would merge \(commit.id) \(commit.subject)") }
       for stack in due { Terminal.safeLine("Would deploy stack \(stack.name)") }
     } else {
       try await site.record(results)
-      failed += try await deploy(due, at: survey.target)
+      var work = PassWork(survey, site)
+      defer { work.removeExport() }
+      failed += try await work.deploy(due, among: stacks)
+      if try await work.writeOtherFiles(), !commits.isEmpty {
+        try await git.moveHead(to: target)
+        for commit in commits { Terminal.safeLine("Merged \(commit.id) \(commit.subject)") }
+      }
     }
     lock.release()
     guard failed.isEmpty else {
       throw WarrenError(
-        .failedPrecondition,
-        "commit \(survey.target.id) does not run in \(failed.abridgedList); the errors above say why")
+        .failedPrecondition, "commit \(target.id) does not run in \(failed.abridgedList); the errors above say why")
     }
-    if due.isEmpty { Terminal.safeLine("Nothing to deploy at \(survey.target.id) \(survey.target.subject)") }
+    if due.isEmpty { Terminal.safeLine("Nothing to deploy at \(target.id) \(target.subject)") }
   }
 
-  /// Fetches and merges, and returns the commit to deploy. A dry run only fetches.
-  private func update(_ access: WriteAccess) async throws -> Git.Commit {
+  /// Settles what a killed pass has left, and records what a deploy before 0.8.0 has not.
+  /// - Returns: why a stack's files are not settled yet, by stack.
+  private func recover() async throws -> [String: String] {
+    // A deploy is a process of its own, which a killed pass may have left running.
+    let lock = try FileLock(checkout.deployLock)
+    try await lock.take()
+    let (stacks, writablePaths) = try await site.read()
+    // The records in `.git` name files to write, so they count only if no one else can have made them.
+    let access = WriteAccess(owner: checkout.owner, writablePaths: writablePaths)
+    guard access.problem(withGitDirectory: checkout.gitDirectory) == nil else { return [:] }
+    await git.removeStaleLocks()
+    try? FileManager.default.removeItem(atPath: checkout.passDirectory)
+    var problems: [String: String] = [:]
+    for change in try FileSwitch.unsettled(in: checkout) {
+      do { try await site.settle(change, git) } catch let error as WarrenError where error.code != .cancelled {
+        problems[change.name] = "an earlier deploy cannot be undone yet; \(error.message)"
+      }
+    }
+    let baselines = stacks.filter(\.source.digests.isEmpty).map { stack in
+      Warren_V1_FollowReport.Result.with {
+        $0.stack = stack.name
+        $0.from = stack.source.commit
+        $0.baseline = CommitReader.baseline(of: stack).wire
+      }
+    }
+    if !baselines.isEmpty { try await site.record(baselines) }
+    lock.release()
+    return problems
+  }
+
+  /// - Returns: the commit to deploy, and the commits from `HEAD` to it.
+  private func fetch(_ access: WriteAccess) async throws -> (target: Git.Commit, commits: [Git.Commit]) {
     var isFetching = false
     do {
       if let problem = access.problem(withGitDirectory: checkout.gitDirectory) {
@@ -84,51 +115,40 @@ package struct FollowPass {
       isFetching = true
       let target = try await git.fetch()
       isFetching = false
-      let commits = try await git.commits(upTo: target)
-      if !isDryRun, !commits.isEmpty { try await git.merge(target) }
-      for commit in commits {
-        Terminal.safeLine("\(isDryRun ? "Would merge" : "Merged") \(commit.id) \(commit.subject)")
-      }
-      try await git.requireCurrentSubmodules()
-      return target
+      return (target, try await git.commits(upTo: target))
     } catch let error as WarrenError where !isDryRun {
       let report = Warren_V1_FollowReport.with {
         $0.problem = error.message
-        $0.fetchFailed = isFetching
+        // A branch that has gone does not come back by itself.
+        $0.fetchFailed = isFetching && error.code != .notFound
       }
       try await site.record(.report(report))
-      throw error
+      throw WarrenError(.failedPrecondition, error.message)
     }
   }
 
-  /// - Returns: the names of the stacks that have failed.
-  private func deploy(_ stacks: [FollowSite.Stack], at commit: Git.Commit) async throws -> [String] {
-    if stacks.isEmpty { return [] }
-    for stack in stacks where try await !runDeploy(of: stack) {
-      let program = options.wrapper == nil ? "its deploy" : "the command of --wrap"
-      let reason = "\(program) ended without a result; see the output of the pass"
-      Terminal.safeNote("error: stack \(stack.name) is not deployed: \(reason)")
-      try await site.record([stack.result(at: commit, failure: (.outage, reason))])
+  /// Says why a stack is not deployed.
+  /// - Returns: the result to record, if the step is one.
+  private func announce(
+    _ step: FollowStep, of stack: FollowSite.Stack, at target: Git.Commit
+  ) -> Warren_V1_FollowReport.Result? {
+    let name = stack.name
+    let files = "--deploy \(name) writes the commit's files for that"
+    switch step {
+    case .held(let reason):
+      Terminal.safeLine("Stack \(name) is skipped, because it is \(reason); a deploy by hand resumes it, and \(files)")
+    case .stillFailed(let failure):
+      Terminal.warn(
+        "stack \(name) waits for a fix, or for --retry \(name): commit \(failure.commit): \(failure.reason)")
+    case .delayed(let failure):
+      Terminal.warn("stack \(name) is tried again later, or with --retry \(name): \(failure.reason)")
+    case .refused(let kind, let reason):
+      let advice = kind == .filesGone ? "; delete the stack, or deploy it by hand; \(files)" : ""
+      Terminal.safeNote("error: stack \(name) is not deployed: \(reason)\(advice)")
+      return stack.result(at: target, failure: FollowFailure(kind, at: target, reason))
+    case .unchanged: return stack.result(at: target)
+    case .deploy: break
     }
-    let behind = try await site.read().stacks.filter { $0.source.failure != nil }.map(\.name)
-    return stacks.map(\.name).filter(behind.contains)
-  }
-
-  /// Runs `FollowDeploy` in the project's directory, under the wrapper. That gets one word, the path of a script,
-  /// because `sops exec-env` takes a command line, and `op run` a program with its arguments.
-  /// - Returns: whether the deploy has recorded its result. A wrapper's exit status does not prove that.
-  private func runDeploy(of stack: FollowSite.Stack) async throws -> Bool {
-    try await LocalProgram.withTemporaryDirectory(in: checkout.gitDirectory) { directory in
-      let script = "\(directory)/deploy"
-      let command = (options.command(for: checkout.path) + ["--only=\(stack.name)"]).map(\.shellWord)
-      let text = "#!/bin/sh\n\(command.joined(separator: " ")) && rm \(script.shellWord)\n"
-      guard
-        FileManager.default.createFile(
-          atPath: script, contents: Data(text.utf8), attributes: [.posixPermissions: 0o700])
-      else { throw WarrenError(.failedPrecondition, "cannot write \(script); check its disk") }
-      let line = "cd \(stack.source.directory.shellWord) || exit\n\(options.wrapper ?? "sh") \(script.shellWord)"
-      try? await LocalProgram.run("sh", ["-c", line], to: "deploy stack \(stack.name)")
-      return !FileManager.default.fileExists(atPath: script)
-    }
+    return nil
   }
 }

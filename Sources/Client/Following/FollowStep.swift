@@ -8,6 +8,8 @@ enum FollowStep: Equatable {
   case refused(FollowFailure.Kind, reason: String)
   /// A commit has failed, and the stack's files are the same.
   case stillFailed(FollowFailure)
+  /// An outage has lasted for so long that not every pass tries again.
+  case delayed(FollowFailure)
   case unchanged
   /// The paths that containers may hold older versions of; nil if that is unknown.
   case deploy(changed: Set<String>?)
@@ -25,8 +27,10 @@ enum FollowStep: Equatable {
     var missingFile: String?
     /// An override file that a commit has added beside the stack's files.
     var newOverride: String?
-    var isForced = false
-    /// Who else can write one of its Compose files.
+    /// Whether the owner has asked for this stack, with `--deploy` or `--retry`.
+    var isRequested = false
+    var now = Timestamp(seconds: 0)
+    /// Who else can write one of its Compose files, or a file of its wrapper.
     var writeProblem: String?
   }
 
@@ -40,17 +44,21 @@ enum FollowStep: Equatable {
     if !facts.hold.isEmpty {
       self = .held(facts.hold)
     } else if let file = facts.missingFile {
-      self = .refused(.filesGone, reason: "\(file) has gone; deploy the stack by hand from its new files, or delete it")
+      self = .refused(.filesGone, reason: "\(file) has gone")
     } else if let file = facts.newOverride {
-      self = .refused(.filesGone, reason: "\(file) is new; deploy the stack by hand once, with or without it")
+      self = .refused(.filesGone, reason: "\(file) is new, and a pass does not choose the Compose files")
     } else if let problem = facts.writeProblem {
       self = .refused(.writable, reason: problem)
-    } else if facts.isForced {
+    } else if facts.isRequested {
       self = .deploy(changed: facts.changed)
-    } else if let failure = source.failure, failure.isFinal, !source.isUnfinished {
-      self = concernsStack(facts.changedSinceFailure) ? .deploy(changed: facts.changed) : .stillFailed(failure)
+    } else if !source.mayRunOtherCommit, !concernsStack(facts.changed) {
+      self = .unchanged
+    } else if let failure = source.failure, !concernsStack(facts.changedSinceFailure) {
+      let isDelayed = failure.retryAt.map { facts.now < $0 } ?? false
+      let isOver = failure.isFinal && !source.isUnfinished
+      self = isOver ? .stillFailed(failure) : isDelayed ? .delayed(failure) : .deploy(changed: facts.changed)
     } else {
-      self = source.isUnfinished || concernsStack(facts.changed) ? .deploy(changed: facts.changed) : .unchanged
+      self = .deploy(changed: facts.changed)
     }
   }
 }

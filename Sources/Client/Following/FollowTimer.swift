@@ -1,6 +1,7 @@
 package import ClientKit
 import ClusterModel
 import CommandKit
+import Deploying
 import Foundation
 package import WarrenAPI
 import WarrenProto
@@ -28,6 +29,10 @@ package enum FollowTimer {
     if let problem = access.problem(withGitDirectory: checkout.gitDirectory) ?? problems.first {
       throw WarrenError(.failedPrecondition, "\(checkout.path) is not followed: \(problem)")
     }
+    if let name = options.stackWrappers.keys.sorted().first(where: { name in !stacks.contains { $0.name == name } }) {
+      Terminal.warn("--wrap-stack names \(name.quoted), which was not deployed from \(checkout.path)")
+    }
+    let obstacles = try await UnattendedBuilds.obstacles(to: stacks.map(\.name), as: owner.name, client, options.client)
     let command = options.command(for: checkout.path)
     let unit = hasSystemd ? try await start(command, of: checkout, every: interval) : nil
     try await site.record(.enable(interval.wire), with: options)
@@ -40,6 +45,7 @@ package enum FollowTimer {
       Terminal.safeLine(cronLine(command, every: interval))
     }
     if stacks.isEmpty { Terminal.notes(["a stack is followed once you have deployed it by hand from this checkout"]) }
+    Terminal.warnings(obstacles)
     Terminal.warn("whoever can push to the branch of \(checkout.path) is root on every node")
   }
 

@@ -4,7 +4,7 @@ import Foundation
 
 /// Runs git in a checkout, with its owner's configuration and credentials. All paths are absolute.
 struct Git: Sendable {
-  struct Commit: Equatable, Sendable {
+  struct Commit: Codable, Equatable, Sendable {
     let id: String
     let subject: String
   }
@@ -13,18 +13,41 @@ struct Git: Sendable {
   /// The limit for one command.
   var timeout = Duration.seconds(300)
 
-  /// A detached `gc` would be killed with the systemd unit.
-  private static let settings = ["core.hooksPath=/dev/null", "core.fsmonitor=false", "gc.autoDetach=false"]
-  /// It names the commit that is being merged, so that the next pass can complete a merge that was killed.
-  private var mergeMarker: String { "\(checkout.gitDirectory)/warren-merge" }
+  /// A detached `gc` would be killed with the systemd unit. Many entrypoints change the modes of mounted files.
+  private static let settings = [
+    "core.hooksPath=/dev/null", "core.fsmonitor=false", "gc.autoDetach=false", "core.fileMode=false",
+  ]
+  /// It exists while git changes the index or a branch, so that the next pass knows whose locks a kill has left.
+  private var changeMarker: String { "\(checkout.gitDirectory)/warren-merge" }
 
-  /// Fetches, and returns the newest commit of the branch that the checkout tracks.
+  /// Fetches the branch that the checkout tracks, and returns its newest commit.
+  /// - Throws: `notFound` if the remote no longer has that branch.
   func fetch() async throws -> Commit {
-    try await run(["fetch", "--quiet", "--no-recurse-submodules"], to: "fetch")
-    guard let upstream = try? await commits(["-1", "@{upstream}"]).first else {
+    guard let upstream = await upstream() else {
       throw failure(to: "fetch", "it is on no branch that tracks a remote; run 'git switch BRANCH' there")
     }
-    return upstream
+    let flags = ["--quiet", "--no-tags", "--no-recurse-submodules"]
+    let arguments = ["fetch"] + flags + ["--", upstream.remote, "+\(upstream.branch):\(upstream.tracking)"]
+    let exit = try await changing { try await attempt(arguments, to: "fetch") }
+    if exit.errors.contains("couldn't find remote ref") {
+      throw WarrenError(
+        .notFound,
+        "the remote of \(checkout.path) no longer has \(upstream.branch); to follow another branch, run there: "
+          + "git fetch && git branch --set-upstream-to REMOTE/BRANCH")
+    }
+    guard exit.succeeded, let newest = try await commits(["-1", upstream.tracking]).first else {
+      throw failure(to: "fetch", exit.errors)
+    }
+    return newest
+  }
+
+  private func upstream() async -> (local: String, remote: String, branch: String, tracking: String)? {
+    let format = "--format=%(refname)%00%(upstream:remotename)%00%(upstream:remoteref)%00%(upstream)%00"
+    guard let head = try? await run(["symbolic-ref", "HEAD"], to: "read").prefix(while: { $0 != "\n" }),
+      let fields = try? await run(["for-each-ref", format, String(head)], to: "read").split(separator: "\0"),
+      fields.count > 4
+    else { return nil }
+    return (String(fields[0]), String(fields[1]), String(fields[2]), String(fields[3]))
   }
 
   /// The commits that a merge would add, oldest first.
@@ -36,42 +59,28 @@ struct Git: Sendable {
     throw failure(
       to: "merge",
       "it has commit \(own.id) (\(own.subject)), and its remote does not; push that commit, or if the remote's "
-        + "history was rewritten, run there: git reset --keep '@{upstream}'")
+        + "history was rewritten, run there: git reset --soft '@{upstream}'")
   }
 
-  func head() async throws -> Commit {
-    guard let head = try await commits(["-1", "HEAD"]).first else { throw failure(to: "read", "it has no commit") }
-    return head
+  /// Moves the branch, and leaves the index and the files as they are.
+  func moveHead(to target: Commit) async throws {
+    try await changing { try await run(["update-ref", "-m", "warren stack follow", "HEAD", target.id], to: "merge") }
   }
 
-  func merge(_ target: Commit) async throws {
-    try await resumeMerge()
-    try Data(target.id.utf8).write(to: URL(filePath: mergeMarker))
-    let flags = ["--quiet", "--ff-only", "--no-overwrite-ignore", "--no-autostash"]
-    let exit = try await attempt(["merge"] + flags + [target.id], to: "merge")
-    // A merge that could not write one file has written the others.
-    let isPartial = exit.errors.contains(/unable to (unlink|create)|cannot create directory/)
-    if exit.status != nil, exit.succeeded || !isPartial { unlink(mergeMarker) }
-    if !exit.succeeded { throw failure(to: "merge", exit.errors) }
+  /// Removes the locks of a git that was killed with its pass.
+  func removeStaleLocks() async {
+    guard access(changeMarker, F_OK) == 0 else { return }
+    let references = await upstream().map { [$0.local, $0.tracking] } ?? []
+    for name in ["index", "HEAD", "ORIG_HEAD"] + references { unlink("\(checkout.gitDirectory)/\(name).lock") }
+    unlink(changeMarker)
   }
 
-  /// git writes the files first, so after a kill it takes them for local changes. In the index, those that equal the
-  /// new commit's no longer stop a merge, and any other change still does.
-  private func resumeMerge() async throws {
-    guard let target = try? String(contentsOfFile: mergeMarker, encoding: .utf8) else { return }
-    let branch = try await run(["symbolic-ref", "HEAD"], to: "merge").prefix { $0 != "\n" }
-    for name in ["index", "HEAD", "ORIG_HEAD", branch] { unlink("\(checkout.gitDirectory)/\(name).lock") }
-    let written = (await paths(changedFrom: target, to: "HEAD") ?? []).filter { access($0, F_OK) == 0 }
-    let input = written.map { checkout.name(of: $0) + "\0" }.joined()
-    try await run(["update-index", "--add", "--replace", "-z", "--stdin"], input: .text(input), to: "merge")
-  }
-
-  /// A merge leaves submodules as they are, and a deploy would take their old files.
-  func requireCurrentSubmodules() async throws {
-    guard access("\(checkout.path)/.gitmodules", F_OK) == 0 else { return }
-    let lines = try await run(["submodule", "status"], to: "read").split(separator: "\n")
-    guard lines.contains(where: { $0.hasPrefix("+") }) else { return }
-    throw failure(to: "merge", "a submodule is not at its commit; run 'git submodule update' there")
+  /// Runs git commands that take locks in the repository.
+  @discardableResult
+  func changing<Value>(_ body: () async throws -> Value) async throws -> Value {
+    _ = FileManager.default.createFile(atPath: changeMarker, contents: nil, attributes: [.posixPermissions: 0o600])
+    defer { unlink(changeMarker) }
+    return try await body()
   }
 
   /// The files that differ between two commits; nil if git does not know the first.
@@ -86,10 +95,6 @@ struct Git: Sendable {
     return try? await paths(["log", "-m", "-z", "--format=", "--name-only", "--no-renames", "\(old)...\(new)", "--"])
   }
 
-  func trackedPaths(at commit: String) async throws -> Set<String> {
-    try await paths(["ls-tree", "-r", "-z", "--name-only", commit])
-  }
-
   /// Removes the user, password and query of each URL.
   static func hidingCredentials(in text: String) -> String {
     text.replacing(/:\/\/[^\/\s]*@/, with: "://").replacing(/(:\/\/[^\s?]*)\?[^\s']*/) { $0.1 }
@@ -97,8 +102,8 @@ struct Git: Sendable {
 
   private static func isCommitID(_ text: String) -> Bool { !text.isEmpty && text.allSatisfy(\.isHexDigit) }
 
-  private func paths(_ arguments: [String]) async throws -> Set<String> {
-    Set(try await run(arguments, to: "read").split(separator: "\0").map { "\(checkout.path)/\($0)" })
+  func paths(_ arguments: [String], index: String? = nil) async throws -> Set<String> {
+    Set(try await run(arguments, index: index, to: "read").split(separator: "\0").map { "\(checkout.path)/\($0)" })
   }
 
   private func commits(_ range: [String]) async throws -> [Commit] {
@@ -108,20 +113,24 @@ struct Git: Sendable {
       }
   }
 
+  /// - Parameter index: a file to use in place of the checkout's index.
   @discardableResult
-  private func run(_ arguments: [String], input: ChildCommand.Input? = nil, to verb: String) async throws -> String {
-    let exit = try await attempt(arguments, input: input, to: verb)
+  func run(_ arguments: [String], input: String? = nil, index: String? = nil, to verb: String) async throws -> String {
+    let exit = try await attempt(arguments, input: input, index: index, to: verb)
     guard exit.succeeded else { throw failure(to: verb, exit.errors) }
     return exit.output
   }
 
   private func attempt(
-    _ arguments: [String], input: ChildCommand.Input? = nil, to verb: String
+    _ arguments: [String], input: String? = nil, index: String? = nil, to verb: String
   ) async throws -> ChildCommand.Exit<String> {
     let options = ["-C", checkout.path] + Self.settings.flatMap { ["-c", $0] }
-    var command = ChildCommand("git", options + arguments, input: input)
+    var command = ChildCommand("git", options + arguments, input: input.map { .text($0) })
     // The command has no terminal, so ssh cannot ask either.
-    let variables = ["GIT_TERMINAL_PROMPT": "0", "SSH_ASKPASS_REQUIRE": "never", "LC_ALL": "C"]
+    var variables = ["GIT_TERMINAL_PROMPT": "0", "SSH_ASKPASS_REQUIRE": "never", "LC_ALL": "C"]
+    // A file that LFS cannot download stays a pointer, which holds only the stacks that use it.
+    variables["GIT_LFS_SKIP_DOWNLOAD_ERRORS"] = "1"
+    variables["GIT_INDEX_FILE"] = index
     command.environment = ProcessInfo.processInfo.environment.merging(variables) { $1 }
     command.needsCleanup = true
     command.remedy = "run 'apt-get install git'"

@@ -5,6 +5,7 @@ import Glibc
 struct StackSurvey {
   let git: Git
   let target: Git.Commit
+  var tree: LiveTree
   let tracked: Set<String>
   let access: WriteAccess
   let options: FollowOptions
@@ -15,7 +16,8 @@ struct StackSurvey {
     self.target = target
     self.access = access
     self.options = options
-    tracked = try await git.trackedPaths(at: target.id)
+    tree = try await LiveTree(at: target, git)
+    tracked = Set(tree.tracked.keys)
     differences[target.id] = .some([])
   }
 
@@ -23,8 +25,12 @@ struct StackSurvey {
     let source = stack.source
     var facts = FollowStep.Facts(source: source, hold: stack.hold)
     guard stack.hold.isEmpty else { return FollowStep(facts) }
-    facts.otherInputs = options.wrapperFiles(in: source.directory).filter(tracked.contains)
-    facts.writeProblem = source.composeFiles.compactMap(access.problem(with:)).first
+    facts.otherInputs = stack.wrapperFiles.filter(tracked.contains)
+    // A wrapper runs before anything could compare its files, and can set any variable of the deploy.
+    let exposed = stack.wrapperFiles.filter {
+      !tracked.contains($0) && access.writer(of: $0) != nil && Glibc.access($0, F_OK) == 0
+    }
+    facts.writeProblem = (source.composeFiles + exposed).compactMap(access.problem(with:)).first
     facts.changed = await paths(changedSince: source.commit)
     let changed = facts.changed ?? []
     facts.missingFile = source.composeFiles.first {
@@ -34,16 +40,19 @@ struct StackSurvey {
       let overrides = ["yaml", "yml"].map { "\(first[..<dot]).override.\($0)" }
       let added = overrides.filter { changed.contains($0) && tracked.contains($0) && !source.composeFiles.contains($0) }
       // One that the last deploy has seen and left out stays left out.
-      if let file = added.first, (try? await git.trackedPaths(at: source.commit))?.contains(file) == false {
+      if let file = added.first, let old = try? await git.entries(at: source.commit), old[file] == nil {
         facts.newOverride = file
       }
     }
-    facts.isForced = options.forcedStack == stack.name
+    facts.isRequested = [options.forcedStack, options.retriedStack].contains(stack.name)
+    facts.now = .now
+    // The live files need not be those of the stack's commit: the owner may have pulled or reset.
+    facts.changed?.formUnion(tree.pending.keys.filter(stack.uses))
     if !source.contentCommit.isEmpty, let stale = await paths(changedSince: source.contentCommit) {
       facts.changed?.formUnion(stale.subtracting(source.composeFiles))
     }
     if let failure = source.failure { facts.changedSinceFailure = await paths(changedSince: failure.commit) }
-    if source.failure != nil || source.isUnfinished, case .deploy = FollowStep(facts) {
+    if source.mayRunOtherCommit, case .deploy = FollowStep(facts) {
       // Containers may hold the files of any commit since the last good one, even of one that was reverted.
       let touched = await git.paths(touchedFrom: source.commit, to: target.id) ?? []
       facts.changed?.formUnion(touched.union(facts.changedSinceFailure ?? []))

@@ -13,6 +13,11 @@ struct WriteAccess {
     mounts = writablePaths.sorted(on: \.key).map { ($0.key.realPath, $0.value) }
   }
 
+  var writablePaths: [String] { mounts.map(\.path) }
+
+  /// A service that can write or replace the file at this path, which has no symbolic links.
+  func writer(of path: String) -> String? { mounts.first { path.isWithin($0.path) }?.service }
+
   /// - Returns: who can write the directory or one of its entries, and how to end that; nil if only the owner can.
   func problem(withGitDirectory path: String) -> String? {
     let entries = ((try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []).sorted()

@@ -15,7 +15,7 @@ package enum DockerGuard {
     _ request: DeployRequest, among nodes: [ClusterNode], _ client: WarrenClient, _ options: ClientSettings
   ) async throws {
     guard let name = request.documents.stack, let node = nodes.first(where: \.runsTasksOnThisMachine) else { return }
-    if try await isUnfinished(name, on: node, client, options) {
+    if try await isUnfinished(name, on: node, for: request, client, options) {
       throw WarrenError(
         .failedPrecondition,
         "the takeover of \(name) from Docker has not finished, and its volumes may be incomplete; nothing was changed; "
@@ -45,11 +45,13 @@ package enum DockerGuard {
   }
 
   private static func isUnfinished(
-    _ stack: String, on node: ClusterNode, _ client: WarrenClient, _ options: ClientSettings
+    _ stack: String, on node: ClusterNode, for request: DeployRequest, _ client: WarrenClient, _ options: ClientSettings
   ) async throws -> Bool {
     if try TakeoverRecords(on: node).unfinished().contains(where: { $0.stacks.contains(stack) }) { return true }
-    // Other users depend on the node's report, which lags by some seconds. Once the stack exists, its copies are whole.
-    guard geteuid() != 0, node.faults?.unfinishedTakeovers.contains(stack) == true else { return false }
+    // Other users depend on the node's report. The leader cannot tell their deploys from the takeover's own. Once the
+    // stack exists, its copies are whole.
+    let isReported = node.faults?.unfinishedTakeovers.contains(stack) == true
+    guard geteuid() != 0, isReported, !request.ignoresDocker else { return false }
     return try await client.allServices(stack: stack, options.callOptions).isEmpty
   }
 

@@ -67,7 +67,7 @@ package struct DockerRemoval {
     }
     reasons += await ImageBuilder.obstaclesWithoutDocker(
       toBuilding: declared, and: unread, isOnlyInDocker: isOnlyInDocker)
-    reasons += [RegistryAccess(info: server.info, images: []).proxyAdvice].compactMap(\.self)
+    reasons += await RegistryAccess(info: server.info, images: server.containers.map(\.image)).advice
     return (reasons, unread)
   }
 

@@ -1,5 +1,7 @@
 import ClusterModel
+import ClusterTLS
 import Foundation
+import NIOCore
 import OCI
 
 /// How Docker's daemon reaches registries, and what gives Warren the same access.
@@ -12,25 +14,34 @@ struct RegistryAccess {
   }
 
   private(set) var files: [HostsFile] = []
+  /// The registries that may be in an insecure subnet, but whose names do not resolve now.
+  private var unresolved: [String] = []
   private let proxyVariables: [String]
   private let etc: String
 
   /// - Parameters:
   ///   - info: what `docker info` prints.
   ///   - images: the images in use. Docker may call a whole subnet insecure, but a `hosts.toml` is for one registry.
-  init(info: DockerObject, images: [String], etc: String = "/etc") {
+  init(
+    info: DockerObject, images: [String], etc: String = "/etc",
+    resolve: (String) async -> [SocketAddress] = { (try? await HostPort(host: $0, port: 0).resolve()) ?? [] }
+  ) async {
     self.etc = etc
     proxyVariables = [("HTTP_PROXY", "HttpProxy"), ("HTTPS_PROXY", "HttpsProxy"), ("NO_PROXY", "NoProxy")]
       .filter { !info[$0.1].text.isEmpty }.map { "\($0.0)=\(info[$0.1].text)" }
     let config = info["RegistryConfig"]
-    let subnets = config["InsecureRegistryCIDRs"].texts.filter { !$0.hasPrefix("127.") }.compactMap {
-      try? IPv4Subnet($0)
+    var insecure = Set(config["IndexConfigs"].entries.filter { !$0.value["Secure"].flag }.map(\.key))
+    let subnets = config["InsecureRegistryCIDRs"].texts
+    let hasOwnSubnets = subnets.contains { !["127.0.0.0/8", "::1/128"].contains($0) }
+    let registries = Set(images.compactMap { try? ImageReference($0).registry })
+    for registry in registries.subtracting(insecure).subtracting([ImageReference.defaultRegistry]).sorted() {
+      let host = HostPort(registry)?.host ?? registry
+      // Warren needs no file for these.
+      if host == "localhost" || host == "::1" || IPv4Address(host) != nil && host.hasPrefix("127.") { continue }
+      let addresses = await resolve(host)
+      if addresses.isEmpty, hasOwnSubnets { unresolved.append(registry) }
+      if addresses.contains(where: { address in subnets.contains(where: address.isIn) }) { insecure.insert(registry) }
     }
-    let inSubnets = images.compactMap { try? ImageReference($0).registry }.filter { registry in
-      IPv4Address(String(registry.prefix { $0 != ":" })).map { address in subnets.contains { $0.contains(address) } }
-        ?? false
-    }
-    let insecure = Set(config["IndexConfigs"].entries.filter { !$0.value["Secure"].flag }.map(\.key) + inSubnets)
     for host in insecure.subtracting([ImageReference.defaultRegistry]).sorted()
     where Self.isPlain(host) && !host.contains("/") {
       // Like Docker, try HTTPS without verification first, and then HTTP.
@@ -52,7 +63,15 @@ struct RegistryAccess {
   }
 
   /// What the owner still has to do for pulls to work as they do with Docker.
-  var proxyAdvice: String? {
+  var advice: [String] {
+    let lookUps = unresolved.filter { !hostsFile(of: $0).isExistingPath }.map {
+      "the name of the registry \($0) does not resolve, so it may be in a subnet that only Docker reaches without "
+        + "trusted TLS; run 'warren takeover --all' again when it resolves"
+    }
+    return lookUps + [proxyAdvice].compactMap(\.self)
+  }
+
+  private var proxyAdvice: String? {
     let path = "\(etc)/warren/proxy.env"
     let isWritten = (try? String(contentsOfFile: path, encoding: .utf8))?.contains(/(?im)^https?_proxy=./) ?? false
     guard proxyVariables.contains(where: { !$0.hasPrefix("NO_") }), !isWritten else { return nil }
@@ -78,8 +97,10 @@ struct RegistryAccess {
   private var missingFiles: [HostsFile] { files.filter { !$0.path.isExistingPath } }
 
   private mutating func add(_ text: String, for registry: String, purpose: String) {
-    files.append(HostsFile(path: "\(etc)/containerd/certs.d/\(registry)/hosts.toml", text: text, purpose: purpose))
+    files.append(HostsFile(path: hostsFile(of: registry), text: text, purpose: purpose))
   }
+
+  private func hostsFile(of registry: String) -> String { "\(etc)/containerd/certs.d/\(registry)/hosts.toml" }
 
   private func section(ofMirror url: String, insecure: Set<String>) -> String {
     let host = String(url.split(separator: "/").dropFirst().first ?? "")
@@ -94,4 +115,25 @@ struct RegistryAccess {
 
   /// Whether the text can stand in a TOML string as it is.
   private static func isPlain(_ text: String) -> Bool { !text.contains { $0 == "\"" || $0 == "\\" || $0.isNewline } }
+}
+
+extension SocketAddress {
+  /// - Parameter subnet: in CIDR notation, of either family.
+  fileprivate func isIn(_ subnet: String) -> Bool {
+    let parts = subnet.split(separator: "/")
+    guard parts.count == 2, let network = try? SocketAddress(ipAddress: String(parts[0]), port: 0),
+      let length = UInt(parts[1]), network.protocol == self.protocol
+    else { return false }
+    return bits.starts(with: network.bits.prefix(Int(clamping: length)))
+  }
+
+  private var bits: [Bool] {
+    let bytes: [UInt8] =
+      switch self {
+      case .v4(let ip): withUnsafeBytes(of: ip.address.sin_addr, Array.init)
+      case .v6(let ip): withUnsafeBytes(of: ip.address.sin6_addr, Array.init)
+      case .unixDomainSocket: []
+      }
+    return bytes.flatMap { byte in (0..<8).map { byte << $0 & 0x80 != 0 } }
+  }
 }

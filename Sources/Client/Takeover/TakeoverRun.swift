@@ -70,7 +70,7 @@ package struct TakeoverRun {
       let named = try choose(server)
       try await settleUnfinished(among: named)
       let moves = try await plan(named, reading: read, flag)
-      let registries = RegistryAccess(info: server.info, images: server.containers.map(\.image))
+      let registries = await RegistryAccess(info: server.info, images: server.containers.map(\.image))
       present(registries)
       try requireFeasible(moves.map(\.plan.findings))
       if !isDryRun { try registries.write() }
@@ -194,7 +194,7 @@ package struct TakeoverRun {
     if !registries.files.isEmpty, site.nodes.count > 1 {
       Terminal.notes(["the other nodes need these files too: \(registries.files.map(\.path).joined(separator: ", "))"])
     }
-    Terminal.warnings([registries.proxyAdvice].compactMap(\.self))
+    Terminal.warnings(registries.advice)
   }
 
   private func requireFeasible(_ all: [TakeoverFindings]) throws {

@@ -4,6 +4,7 @@ package import Conditions
 package import Consensus
 import DataRules
 package import Dispatching
+package import Forecast
 import Ingress
 import Lego
 package import Logging
@@ -26,10 +27,11 @@ package final class LeaderDuties: Service {
   private let current = NIOLockedValueBox<Dispatcher?>(nil)
   private let nodes = NIOLockedValueBox(VolumeCopier { _ in nil })
   private let backups = NIOLockedValueBox<BackupContext?>(nil)
-  private let imageProvider = NIOLockedValueBox<ImageProvider>({ _, _ in })
+  private let imageProvider = NIOLockedValueBox<(any ImageProvider)?>(nil)
   private let workers = NIOLockedValueBox<ImageCollector.Reach>({ _ in nil })
   package let activity = OperationActivity()
   package let conditionReader: ConditionReader
+  package let forecaster: Forecaster
   package let alertSender: AlertSender
 
   /// - Parameter downAfter: how long a node may be silent before it counts as down.
@@ -43,13 +45,14 @@ package final class LeaderDuties: Service {
     self.sealer = sealer
     self.logger = logger
     conditionReader = ConditionReader(store: store) { log.overview }
+    forecaster = Forecaster(store: store, replicas: conditionReader.replicas)
     alertSender = AlertSender(sealer: sealer, transport: alertTransport)
   }
 
   /// Gives operations access to the nodes. Must be called before `run`.
   package func attach(to nodes: VolumeCopier) { self.nodes.withLockedValue { $0 = nodes } }
   package func attach(_ backups: BackupContext) { self.backups.withLockedValue { $0 = backups } }
-  package func attach(images: @escaping ImageProvider) { imageProvider.withLockedValue { $0 = images } }
+  package func attach(images: any ImageProvider) { imageProvider.withLockedValue { $0 = images } }
   package func attach(workers: @escaping ImageCollector.Reach) { self.workers.withLockedValue { $0 = workers } }
 
   /// Nil while this manager does not lead.
@@ -120,9 +123,7 @@ package final class LeaderDuties: Service {
       revokeLeases: leases.revoke)
     let failovers = FailoverLoop(
       context: context, leaseObstacle: leases.obstacle, obstacles: conditionReader.failoverObstacles, loops: loops)
-    let standbys = StandbyLoops(
-      loops: loops, nodes: context.nodes, sealer: sealer, monitor: conditionReader.replicas,
-      provideImage: imageProvider.withLockedValue { $0 })
+    let standbys = StandbyLoops(loops: loops, nodes: context.nodes, sealer: sealer, monitor: conditionReader.replicas)
     let alerts = AlertLoop(
       loops: loops, reader: conditionReader, sender: alertSender,
       confirmQuorum: { [log] in _ = try await log.readBarrier() }, connected: { await dispatcher.connectedNodes })
@@ -136,11 +137,19 @@ package final class LeaderDuties: Service {
       group.addTask { await certificates.run() }
       group.addTask { await alerts.run() }
       group.addTask { await failovers.run() }
+      group.addTask { [forecaster] in await forecaster.run(in: loops) }
       group.addTask { await StackAdoption.run(in: loops) }
+      group.addTask { await Respreading.run(context, in: loops) }
       group.addTask { await AutoRemoval.run(in: loops) }
       group.addTask { await AuthorityRotation.run(in: loops) }
       group.addTask { await credentials.run() }
       group.addTask { await images.run() }
+      if let provider = imageProvider.withLockedValue({ $0 }) {
+        let keeper = ImageKeeper(
+          loops: loops, reach: workers.withLockedValue { $0 }, provider: provider, replicas: conditionReader.replicas,
+          shortages: forecaster.imageShortages)
+        group.addTask { await keeper.run() }
+      }
       group.addTask { await PlatformSurvey(context).run(in: loops) }
       group.addTask { [conditionReader] in await CopyWatch(context, reader: conditionReader).run(in: loops) }
       group.addTask { await UpdateLoop.run(context, in: loops) }
@@ -154,8 +163,10 @@ package final class LeaderDuties: Service {
           return .done
         }
         async let upkeep: Void = DataUpkeep(context: context, loops: loops).run()
+        async let sharing: Void = SharedStorageLoops(context: context, loops: loops).run()
         await OperationRunner(context: context, performer: performer, loops: loops).run()
         await upkeep
+        await sharing
       }
     }
     current.withLockedValue { if $0 === dispatcher { $0 = nil } }

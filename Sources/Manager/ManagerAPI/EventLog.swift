@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import FileCopy
 import LogFiles
 import NIOConcurrencyHelpers
 import ServiceLifecycle
@@ -45,7 +46,10 @@ package struct EventLog: Service {
     updates.continuation.yield(update)
   }
 
-  package func run() async {
+  /// A write to a stalled disk must not take one of the few threads that send heartbeats.
+  package func run() async { try? await BlockingExecutor.run { await write() } }
+
+  private func write() async {
     var limits = LogLimits()
     limits.files = Self.files
     limits.bytesPerFile = Self.bytesPerFile

@@ -1,7 +1,7 @@
 import ClusterModel
 import ImageArchives
 
-/// Copies an image that a user loaded to another node, from the first node that has the recorded version.
+/// Copies an image to another node, from the first node that has the recorded version.
 struct ImageCopy: Sendable {
   private struct Offer: Sendable {
     let node: NodeID
@@ -11,6 +11,9 @@ struct ImageCopy: Sendable {
   let name: String
   let record: ImageRecord?
   let sources: [NodeID: any NodeOperations]
+  /// Whether the sources have the image from its registry. Such a copy is always a spare one.
+  var isPulled = false
+  var isSpare = false
 
   /// Few attempts are made, because each may transfer the whole image, and the destination may be at fault.
   private static let mostAttempts = 3
@@ -23,7 +26,11 @@ struct ImageCopy: Sendable {
     while failed.count < Self.mostAttempts, let offer = await firstOffer(except: failed) {
       try await onStart(offer.node)
       do {
-        _ = try await destination.loadImages(offer.archive)
+        if isSpare || isPulled {
+          try await destination.loadSpare(offer.archive, isPulled: isPulled)
+        } else {
+          _ = try await destination.loadImages(offer.archive)
+        }
         return true
       } catch let error as WarrenError {
         failed.insert(offer.node)
@@ -42,7 +49,8 @@ struct ImageCopy: Sendable {
       for (node, source) in sources where !failed.contains(node) {
         group.addTask {
           try? await withDeadline(.seconds(record == nil ? 3 : 20)) {
-            let archive = try await ImageRelay.archive(from: source.exportImage(name), of: name, matching: record)
+            let export = try await isPulled ? source.exportPulledImage(name) : source.exportImage(name)
+            let archive = try await ImageRelay.archive(from: export, of: name, matching: record)
             return Offer(node: node, archive: archive)
           }
         }

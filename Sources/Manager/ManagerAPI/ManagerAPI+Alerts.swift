@@ -2,9 +2,11 @@ import ClusterModel
 import ClusterSecurity
 import ClusterStore
 import Conditions
+import Forecast
 package import GRPCCore
 import NodeMembership
 import Protection
+import Stacks
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
@@ -22,7 +24,10 @@ extension ManagerAPI {
       try NodeReports.record(context: caller.identity.node.rawValue, caller.certificate, in: &draft)
     }
     let view = draft.view
-    let conditions = conditionReader.conditions(in: view)
+    var conditions = conditionReader.conditions(in: view)
+    if let call = AuthorizedCall.current, call.context != nil || call.isBrowser {
+      for index in conditions.indices where conditions[index].isDetailSecret { conditions[index].detail = "" }
+    }
     return .with {
       $0.healthy = conditions.isEmpty
       $0.conditions = conditions.prefix(Self.mostConditions).map(\.wire)
@@ -34,7 +39,11 @@ extension ManagerAPI {
       $0.incidents = incidents.filter { !$0.service.isEmpty }
       $0.outages = incidents.filter { !$0.nodeID.isEmpty }
       $0.failedWork = incidents.filter { !$0.work.isEmpty }
-      $0.gaps = ProtectionGaps.find(in: view)
+      let forecast = forecaster.summary(in: view)
+      if let forecast { $0.forecast = forecast.summary }
+      $0.gaps = (forecast?.gaps ?? []) + ProtectionGaps.find(in: view)
+      $0.drainedServices = view.servicesStoppedByDrain
+      $0.skippedStacks = Followers.skipped(in: view)
       $0.drainedNodes = view.nodes.filter { $0.availability == .drain }.map(\.id.rawValue).sorted()
       $0.rebootingNodes = view.nodes.filter(\.isRebooting).map(\.id.rawValue).sorted()
     }

@@ -52,6 +52,6 @@ extension ManagerAPI {
     response.fenced = reading?.isFenced(in: group) == true
     response.warnings = plan.warnings(about: reading, in: view)
     if view.isReady(group.primary), let fault = group.fault { response.primaryFault = fault.text }
-    if let time = failover.dataTime { response.age = (store.now() - time).wire }
+    if let time = failover.dataTime, !failover.isLossless { response.age = (store.now() - time).wire }
   }
 }

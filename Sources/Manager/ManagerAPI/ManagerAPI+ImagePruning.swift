@@ -3,6 +3,7 @@ import ClusterStore
 package import GRPCCore
 import ManagerCore
 import OCI
+import Protection
 import WarrenAPI
 package import WarrenProto
 
@@ -47,10 +48,14 @@ extension ManagerAPI {
     var chosen = unused.filter { named.contains($0.reference) }
     if request.references.isEmpty {
       // When only one node is pruned, the aim is to free space there. So even an image that a service needs may be
-      // removed, provided that another node has a copy.
-      let spare = request.allNodes ? [] : await recordedImages(onNodesOtherThan: node)
+      // removed, provided that other nodes have enough copies.
+      let elsewhere = request.allNodes ? [:] : await recordedImages(onNodesOtherThan: node)
       let uses = ImageUses(store.view)
-      chosen = unused.filter { uses.user(of: $0.reference) == nil || spare.contains($0.reference) }
+      let spares = SpareImages(store.view)
+      chosen = unused.filter { image in
+        if uses.user(of: image.reference) == nil { return true }
+        return elsewhere[image.reference].map { !spares.keeps(image, on: node, beside: $0) } ?? false
+      }
     }
     var removed = Set(chosen.map(\.reference))
     var answer = Warren_V1_PruneImagesResponse()
@@ -71,15 +76,14 @@ extension ManagerAPI {
     return answer
   }
 
-  /// Returns the images that have a record and that a node other than `pruned` still lists when asked.
-  private func recordedImages(onNodesOtherThan pruned: NodeID) async -> Set<String> {
-    let records = store.view.images
-    var confirmed: Set<String> = []
-    for node in Set(records.flatMap(\.nodes)) where node != pruned {
+  /// Returns the images that have a record, each with the nodes other than `pruned` that still list it when asked.
+  func recordedImages(onNodesOtherThan pruned: NodeID) async -> [String: Set<NodeID>] {
+    let view = store.view
+    var confirmed: [String: Set<NodeID>] = [:]
+    for node in Set(view.images.flatMap(\.nodes)) where node != pruned {
       let images = try? await withDeadline(.seconds(20)) { try await operations(on: node, for: "").listImages() }
-      for image in images ?? [] {
-        guard let record = records[Identifier(image.reference)], record.nodes.contains(node) else { continue }
-        if record.matches(image) { confirmed.insert(image.reference) }
+      for image in images ?? [] where view.isRecorded(image, on: node) {
+        confirmed[image.reference, default: []].insert(node)
       }
     }
     return confirmed

@@ -26,11 +26,28 @@ extension ManagerAPI {
           try await noteMove(of: known, on: node.id, node.operations)
           if store.view.images[Identifier(pulled.reference)] != nil {
             try await store.update { try ImageRecords.forgetImages([pulled.reference], on: node.id, in: &$0) }
+            await untagSpares(replacedBy: pulled)
           }
           try await noteForDownServices(image, is: pulled.digest)
           try await notePull(of: image, digest: pulled.digest, for: request.forServices, on: node.operations)
         }
         try await response.write(progress.wire(on: node.id))
+      }
+    }
+  }
+
+  /// Takes the tag from the spare copies of a loaded image that a pull has replaced. They would keep its record alive,
+  /// and new tasks would get that image instead of the registry's.
+  private func untagSpares(replacedBy pulled: NodeImage) async {
+    let known = store.view.imageRecords(named: pulled.reference)
+    for node in store.view.images[Identifier(pulled.reference)]?.nodes ?? [] {
+      _ = try? await withDeadline(.seconds(30)) {
+        let other = try operations(on: node, for: "")
+        guard try await other.listImages().contains(where: { $0.reference == pulled.reference && $0.isSpare }) else {
+          return
+        }
+        try await other.moveTag(to: ContainerSpec(image: pulled.reference).image(pinnedTo: pulled.digest))
+        try await noteMove(of: known, on: node, other)
       }
     }
   }
@@ -76,7 +93,7 @@ extension ManagerAPI {
   {
     do {
       return try await node.lookUpTag(query, login: login).isOrigin
-    } catch let error as WarrenError where [.notFound, .unauthenticated, .permissionDenied].contains(error.code) {
+    } catch let error as WarrenError where error.isRefusalOfImage {
       // Docker Hub asks for a login when it has no such repository.
       return false
     }

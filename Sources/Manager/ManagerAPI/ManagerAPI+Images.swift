@@ -72,6 +72,7 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_FindLayerResponse {
     let node = try await imageNode(request.nodeID)
     guard store.view.featureLevel(of: node.id) >= .verification, request.digest.utf8.count < 200 else { return .init() }
+    if AuthorizedCall.current?.deployer?.ownLayers(in: store.view).contains(request.digest) == false { return .init() }
     let found = try await context.whileConnected { try await node.operations.hasLayer(request.digest) }
     return .with { $0.found = found }
   }
@@ -81,11 +82,11 @@ extension ManagerAPI {
     _ archive: AsyncThrowingStream<[UInt8], any Error>, on node: NodeID, _ operations: any NodeOperations
   ) async throws -> [NodeImage] {
     guard store.view.supports(.safeguards) else { return try await operations.loadImages(archive) }
-    var approve: (@Sendable ([ImageRecord]) throws -> Void)?
+    var approve: ArchiveInspector.Approval?
     if let deployer = AuthorizedCall.current?.deployer {
-      approve = { [store, audit] records in
+      approve = { [store, audit] records, absent in
         audit?.name(object: records.map(\.id.rawValue).abridgedList)
-        try deployer.requireLoadable(records, in: store.view)
+        try deployer.requireLoadable(records, without: absent, in: store.view)
       }
     }
     let (images, records) = try await ArchiveInspector.inspect(archive, approve: approve, during: operations.loadImages)
@@ -133,6 +134,14 @@ extension ManagerAPI {
     let target = try operations(on: id, for: "the image's destination")
     guard let name = try? ImageReference(request.reference).description else { return }
     let missing = MissingImage(reference: request.reference, digest: request.digest, ownDigest: request.ownDigest)
+    if request.pulled {
+      guard let pinned = ImageSupply.pulledCopy(of: missing, for: id, in: view) else { return }
+      let copy = pulledCopy(of: pinned, digest: missing.digest, to: id, in: view)
+      if copy.sources.isEmpty { return }
+      try await response.write(.init())
+      _ = try await context.whileConnected { try await copy.run(to: target) { _ in } }
+      return
+    }
     let supply = ImageSupply(of: missing, name: name, for: id, in: view)
     if supply == .own { try await response.write(.init()) }
     guard case .copy(let source) = supply else { return }

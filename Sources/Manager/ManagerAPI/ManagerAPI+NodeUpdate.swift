@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import DataRules
 package import GRPCCore
 import ManagerCore
 import Stacks
@@ -60,6 +61,8 @@ extension ManagerAPI {
       node.labels.merge(request.labels) { $1 }
       try LabelRules.validate(node.labels, of: "node")
       if node != stored { try transaction.put(node) }
+      // At once, so that the client which waits for the drain sees these tasks stopping.
+      try WriterGroup.moveAll(now: now, in: &transaction)
       return node.id
     }
     let view = store.view

@@ -1,8 +1,10 @@
 import ClusterModel
 import Consensus
+import Forecast
 package import GRPCCore
 import ManagerCore
 import NodeMembership
+import Orchestration
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
@@ -31,11 +33,19 @@ extension ManagerAPI {
     return .with { $0.node = answer(node) }
   }
 
+  package func forecastLoss(request: Warren_V1_ForecastLossRequest, context: ServerContext) async throws
+    -> Warren_V1_NodeLoss
+  {
+    try await forecaster.loss(of: request.nodeID, isDrain: request.drain, in: currentView())
+  }
+
   /// Returns the node as the API shows it, including any clock or network problem that this manager knows of.
   private func answer(_ node: ClusterNode) -> Warren_V1_Node {
     var answer = node.wire
     if node.memberID != 0 { answer.clockProblem = overview().clockProblem(of: node.member, now: store.now()) ?? "" }
     answer.networkProblem = AddressRules.networkProblem(of: node, in: store.view) ?? ""
+    let tasks = store.view.tasks(onNode: node.id).filter { $0.isOccupying(node.id) }
+    answer.reserved = tasks.map(\.spec.reservations).reduce(Resources(), +).wire
     return answer
   }
 }

@@ -8,6 +8,7 @@ extension ManagerAPI {
   package func rebalance(
     request: Warren_V1_RebalanceRequest, context: ServerContext
   ) async throws -> Warren_V1_RebalanceResponse {
+    if request.hasAutomatic { return try await setAutomaticRebalance(request) }
     let heldBack = request.singleReplicas ? [] : Rebalancing.heldBack(now: store.now(), in: try await currentView())
     let moves = try await store.update { transaction -> [Warren_V1_TaskMove] in
       if try transaction.outcome(of: "Rebalance", requestID: request.requestID) != nil { return [] }
@@ -23,6 +24,20 @@ extension ManagerAPI {
       $0.moves = moves
       $0.heldBack = heldBack
       $0.services = moving.map { Self.answer($0, in: view, isListed: true) }
+      $0.automatic = view.cluster?.rebalancesAutomatically == true
     }
+  }
+
+  private func setAutomaticRebalance(_ request: Warren_V1_RebalanceRequest) async throws -> Warren_V1_RebalanceResponse
+  {
+    try await store.update { transaction in
+      try FeatureLevel.survival.require(ofManagersAmong: transaction.view.nodes)
+      guard var cluster = transaction.view.cluster, cluster.rebalancesAutomatically != request.automatic,
+        !request.dryRun
+      else { return }
+      cluster.rebalancesAutomatically = request.automatic
+      try transaction.put(cluster)
+    }
+    return .with { $0.automatic = request.automatic }
   }
 }

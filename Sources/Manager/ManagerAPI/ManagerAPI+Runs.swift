@@ -15,7 +15,8 @@ extension ManagerAPI {
   package func startRun(
     request: Warren_V1_StartRunRequest, context: ServerContext
   ) async throws -> Warren_V1_StartRunResponse {
-    let start = try RunStart(request, newID: ServiceID.random)
+    let isByAdministrator = AuthorizedCall.current?.deployer == nil
+    let start = try RunStart(request, isByAdministrator: isByAdministrator, newID: ServiceID.random)
     let survey = await survey(start.pathsToSurvey(in: try await currentView()))
     let newID = TaskID.random()
     let (id, findings) = try await store.update { transaction -> (TaskID, [Finding]) in

@@ -2,6 +2,7 @@ import AccessControl
 import ClusterModel
 import ClusterStore
 import DataRules
+import Forecast
 package import GRPCCore
 import ManagerCore
 import Protection
@@ -16,6 +17,7 @@ extension ManagerAPI {
     var deploy = try Deploy(request, newID: ServiceID.random)
     deploy.isByAdministrator = AuthorizedCall.current?.deployer == nil
     if request.dryRun { return try await preview(deploy) }
+    let before = store.view
     let outcome: Committed
     do {
       // Clients before 0.4.0 send no intent, and fail on unknown kinds of findings.
@@ -37,6 +39,7 @@ extension ManagerAPI {
     if !request.rehearsalID.isEmpty {
       answer.updateID = StackUpdates.watcher(ofRehearsal: request.rehearsalID).rawValue
     }
+    answer.gaps = gaps(openedFor: outcome.services.map(\.id), before: before, after: view)
     answer.previousDeploy = deploy.stack.flatMap(view.stack).flatMap(view.currentDeploy)?.previous ?? 0
     return answer
   }
@@ -105,7 +108,14 @@ extension ManagerAPI {
     var answer = try report(on: deploy, outcome, yields: yields, in: transaction)
     let view = transaction.view
     answer.services = outcome.services.compactMap(view.service).map { Self.answer($0, in: view, isListed: true) }
+    answer.gaps = gaps(openedFor: outcome.services, before: transaction.base, after: view)
     return answer
+  }
+
+  /// The forecast's warnings about a deploy. It runs outside the deploy's transaction, and cannot fail the deploy.
+  private func gaps(openedFor services: [ServiceID], before: StoreView, after: StoreView) -> [Warren_V1_ProtectionGap] {
+    let changed = services.filter { before.service($0)?.spec != after.service($0)?.spec }
+    return (try? LossForecast.gaps(openedBy: changed, before: before, after: after, now: store.now())) ?? []
   }
 
   /// The part of an answer that is the same for a dry run and a commit: everything except the services and the stack's

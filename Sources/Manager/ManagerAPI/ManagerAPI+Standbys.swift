@@ -1,11 +1,10 @@
 import AccessControl
-package import ClusterModel
+import ClusterModel
 import ClusterStore
 import Conditions
 import DataRules
 package import GRPCCore
 import ManagerCore
-import OCI
 import Protection
 import SwiftProtobuf
 import WarrenAPI
@@ -53,48 +52,5 @@ extension ManagerAPI {
       if progress.verification.differenceCount > 0 { audit?.noteFailure() }
       try await response.write(progress)
     }
-  }
-
-  /// Copies or pulls the service's image to a standby's node, unless the node already has it.
-  package func provideImage(of service: ClusterService, on node: NodeID) async throws {
-    let view = store.view
-    let container = service.spec.task.container
-    let name = try ImageReference(container.image).description
-    let digest = service.imageDigests[service.revision] ?? ""
-    // Use the exact name that a task will look for. That name always has a tag, even if the service's spec has none.
-    let pinned = digest.isEmpty || name.contains("@") ? name : "\(name)@\(digest)"
-    let record = view.imageRecord(of: service)
-    let hasLoadedTask = view.tasks(ofService: service.id).contains { task in
-      let runsWithoutDigest = task.status.state == .running && task.status.imageDigest.isEmpty
-      return task.revision == service.revision && (task.status.isImageLoaded || runsWithoutDigest)
-    }
-    // An image imported directly into containerd has no record, so also check what the service's tasks report.
-    let isLoaded = record != nil || hasLoadedTask
-    let mayComeFromPeer = digest.isEmpty || isLoaded
-    let target = try operations(on: node, for: "the image's destination")
-    let isPresent = try await target.listImages().contains { image in
-      guard image.reference == name || image.reference == pinned else { return false }
-      let matchesRecord = record?.matches(image) ?? true
-      return image.digest == digest || mayComeFromPeer && matchesRecord
-    }
-    if isPresent { return }
-    // A node under disk pressure would remove the image again.
-    if view.node(node)?.diskPressure.isEmpty == false {
-      throw WarrenError(.resourceExhausted, "the disk of node \(node) is nearly full; free some space")
-    }
-    let copy = imageCopy(of: record?.id.rawValue ?? name, to: node, in: view)
-    if mayComeFromPeer, try await copy.run(to: target, onStart: { _ in }) {
-      if let record { try await store.update { try ImageRecords.noteCopy(of: record, to: node, in: &$0) } }
-      return try await noteMove(of: view.imageRecords(named: name), on: node, target)
-    }
-    let isPinned = name.contains("@") || !mayComeFromPeer
-    let isPullable = !isLoaded && container.options.pullPolicy != .never
-    if !isPinned, !isPullable {
-      throw WarrenError(.notFound, "no connected node can share it; run: warren image load FILE --node \(node)")
-    }
-    // Until a task has resolved the tag to a digest, the image to pull is unknown.
-    guard isPinned else { return }
-    let login = try sealer.login(for: name, in: view)
-    for try await _ in try await target.pullImage(pinned, login: login) {}
   }
 }

@@ -43,7 +43,7 @@ extension ManagerAPI {
     var update = StackUpdate(request.hasDeploy ? .file : .tags)
     update.uncopied = request.noCopy
     if request.hasDeploy {
-      activity.keep(try await planFile(request.deploy), for: id)
+      activity.keep(try await planFile(request.deploy, request.mountChanges.map(MountChange.init(wire:))), for: id)
     } else {
       update.services = request.services
       update.rehearses = !request.noRehearsal
@@ -58,12 +58,14 @@ extension ManagerAPI {
     return .with { $0.operation = operations.first ?? .init() }
   }
 
-  private func planFile(_ request: Warren_V1_ApplyServicesRequest) async throws -> FilePlan {
+  private func planFile(_ request: Warren_V1_ApplyServicesRequest, _ changes: [MountChange]) async throws -> FilePlan {
     if request.stack.isEmpty { throw WarrenError(.invalidArgument, "only a stack can be rehearsed; name one") }
-    let (_, outcome, transaction) = try await dryRun(try Deploy(request, newID: ServiceID.random))
+    var deploy = try Deploy(request, newID: ServiceID.random)
+    deploy.isByAdministrator = AuthorizedCall.current?.deployer == nil
+    let (_, outcome, transaction) = try await dryRun(deploy)
     if let missing = outcome.findings.first(where: { [.missingExternal, .notBuilt].contains($0.kind) }) {
       throw WarrenError(.notFound, missing.text)
     }
-    return (basis: transaction.base, planned: transaction.view)
+    return (basis: transaction.base, planned: transaction.view, mountChanges: changes)
   }
 }

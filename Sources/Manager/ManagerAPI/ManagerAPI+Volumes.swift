@@ -229,7 +229,9 @@ extension ClusterTask {
     }
     // Clients of all releases wait until every unpinned task has left a draining node. Report a task that has data as
     // pinned, so that clients do not wait for it.
-    if nodeID.flatMap(view.node)?.availability == .drain, !isPinned, var data = unpinnedData.first ?? sharedData() {
+    if nodeID.flatMap(view.node)?.availability == .drain, !isPinned,
+      var data = withoutDisposableVolumes(of: view.service(serviceID)?.spec).unpinnedData.first ?? sharedData()
+    {
       data.pins = true
       let list = data.path.isEmpty ? \ClusterTask.volumes : \.paths
       task[keyPath: list] = self[keyPath: list].filter { $0.target != data.target } + [data]

@@ -4,6 +4,7 @@ package import ClusterStore
 package import Conditions
 package import Consensus
 import DataRules
+package import Forecast
 import GRPCCore
 package import ManagerCore
 import NIOConcurrencyHelpers
@@ -55,6 +56,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   /// The record of past events; nil for a manager that has no data directory.
   package var eventLog: EventLog?
   package var conditionReader: ConditionReader
+  package var forecaster: Forecaster
   /// Whether the disk of this manager's log is full now.
   package var isDiskFull: @Sendable () -> Bool = { false }
   /// Serializes image prunes. Two concurrent prunes could each rely on a copy that the other one removes.
@@ -79,6 +81,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     self.activity = activity
     self.copier = copier ?? VolumeCopier { ($0 == identity.node ? localNode : nil) ?? workers.operations(on: $0) }
     conditionReader = ConditionReader(store: store, overview: overview)
+    forecaster = Forecaster(store: store, replicas: conditionReader.replicas)
   }
 
   /// Returns a view that includes every write acknowledged before this call, unless the caller allows stale reads.

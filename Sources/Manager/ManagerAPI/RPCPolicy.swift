@@ -76,6 +76,7 @@ struct RPCPolicy: Sendable {
     "Session": RPCPolicy(.nodes, .forwardedToLeader),
     "Operate": RPCPolicy(.nodes, .forwardedToLeader),
 
+    "ForecastLoss": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
     "ListNodes": RPCPolicy(.adminsAndManagers, .viewers, .deployers, .browsers),
     "GetNode": RPCPolicy(.workersOwnObjects, .viewers, .deployers),
     // A node drains and removes itself when it leaves.

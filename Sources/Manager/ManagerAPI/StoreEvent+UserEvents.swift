@@ -92,7 +92,7 @@ extension StoreEvent {
         .make(new, new.nodeID == nil ? "released" : old.nodeID == new.nodeID ? "replaced" : "moved", message: home)
       ]
     }
-    if let owner = new.owner, owner.isSuperseded, old.owner?.isSuperseded == false {
+    if let owner = new.owner, owner.isSuperseded, old.owner?.isSuperseded == false, new.disposal == nil {
       return [
         .make(new, "left-behind", message: "\(owner.serviceName).\(owner.slot) runs without it; it is kept \(home)")
       ]
@@ -139,6 +139,9 @@ extension StoreEvent {
       event.nextStep = "warren stats \(new.serviceName) --since 24h"
       events.append(event)
     }
+    if new.hasFailedOnNode, !old.hasFailedOnNode {
+      events.append(.make(new, "moving", message: "it has failed on this node, so its replacement tries another node"))
+    }
     if let exit = new.status.lastExit, exit.at != old.status.lastExit?.at { events.append(.make(new, exit)) }
     return events
   }
@@ -179,7 +182,9 @@ extension StoreEvent {
         events.append(event)
       }
     }
-    if old.state != new.state { events.append(.make(new, new.stateAction, message: new.message)) }
+    // A node that is only expected back has not been seen.
+    let isUp = [old, new].map { $0.state == .ready && !$0.isExpectedBack }
+    if isUp[0] != isUp[1] { events.append(.make(new, new.stateAction, message: new.message)) }
     if old.runtimeProblem.isEmpty != new.runtimeProblem.isEmpty {
       events.append(.make(new, new.runtimeProblem.isEmpty ? "recovered" : "degraded", message: new.runtimeProblem))
     }
@@ -230,7 +235,7 @@ extension StoreView {
     }
     for volume in volumes {
       events.append((volume.meta.createdAt, .make(volume, "created")))
-      guard volume.owner?.isSuperseded == true, let node = volume.nodeID else { continue }
+      guard volume.owner?.isSuperseded == true, volume.disposal == nil, let node = volume.nodeID else { continue }
       events.append((volume.meta.updatedAt, .make(volume, "left-behind", message: "it is kept on node \(node)")))
     }
     for deploy in stackDeploys { events.append((deploy.meta.createdAt, .make(deploy))) }

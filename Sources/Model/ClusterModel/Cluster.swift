@@ -55,6 +55,8 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   /// The dashboard's last settings before it was disabled. Re-enabling starts from them, so that a dashboard that was
   /// restricted to one address does not start listening on all addresses.
   package var disabledDashboard: DashboardSettings?
+  /// Whether replicas that share a node spread again after another node has returned.
+  package var rebalancesAutomatically = true
   package var unknown = UnknownFields()
 
   package init(id: ClusterID) { self.id = id }

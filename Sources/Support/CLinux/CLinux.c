@@ -79,6 +79,13 @@ int clinux_probe_allocation(const char *directory, int64_t bytes) {
   return failure;
 }
 
+void clinux_probe_write(const char *directory) {
+  int file = open(directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+  if (file < 0) return;
+  if (write(file, "\n", 1) == 1) fdatasync(file);
+  close(file);
+}
+
 void clinux_preallocate(const char *path, int64_t bytes) {
   int file = open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
   if (file < 0) return;

@@ -70,6 +70,8 @@ package struct TarMember: Equatable, Sendable {
 extension TarMember {
   package init(file name: String, size: Int) { self.init(name: Array(name.utf8), kind: .file, size: size) }
 
+  package init(directory name: String) { self.init(name: Array(name.utf8), kind: .directory, mode: 0o755) }
+
   package init(hardLink name: String, to target: String) {
     self.init(name: Array(name.utf8), kind: .hardLink, link: Array(target.utf8))
   }

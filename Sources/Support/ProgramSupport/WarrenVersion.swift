@@ -1,3 +1,3 @@
 package enum WarrenVersion {
-  package static let current = "0.7.0"
+  package static let current = "0.8.0"
 }

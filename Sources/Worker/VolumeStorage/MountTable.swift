@@ -10,13 +10,26 @@ package struct MountTable: Sendable {
       "ntfs", "ntfs3", "hfsplus", "fuseblk", "fuse.mergerfs", "fuse.shfs", "ecryptfs", "tmpfs",
     ]
 
+    /// The file systems that several machines can mount at once. Any other FUSE file system may be one too.
+    private static let networkTypes: Set = [
+      "nfs", "nfs4", "cifs", "smb3", "ceph", "lustre", "gpfs", "beegfs", "gfs2", "ocfs2", "afs", "9p", "virtiofs",
+      "fuse",
+    ]
+
     package let point: String
     package let type: String
     /// Identifies the storage. The subvolumes of a Btrfs file system share it, as do the datasets of a ZFS pool.
     package let disk: String
     let isReadOnly: Bool
+    /// The source, followed by the directory of it that is mounted.
+    let source: String
 
     package var isWritableAndLocal: Bool { !isReadOnly && Self.localTypes.contains(type) }
+
+    var nodeMount: NodeMount {
+      let mayBeShared = Self.networkTypes.contains(type) || type.hasPrefix("fuse.") && !Self.localTypes.contains(type)
+      return mayBeShared ? NodeMount(point: point, type: type, source: source) : NodeMount(point: point)
+    }
   }
 
   let entries: [Entry]
@@ -36,7 +49,8 @@ package struct MountTable: Sendable {
       let type = rest.first ?? ""
       let pool = rest.dropFirst().first?.prefix { $0 != "/" } ?? ""
       return Entry(
-        point: point, type: type, disk: type == "zfs" ? String(pool) : fields[2], isReadOnly: fields[5].hasPrefix("ro"))
+        point: point, type: type, disk: type == "zfs" ? String(pool) : fields[2], isReadOnly: fields[5].hasPrefix("ro"),
+        source: (rest.dropFirst().first ?? "") + (fields[3] == "/" ? "" : " \(fields[3])"))
     }
   }
 

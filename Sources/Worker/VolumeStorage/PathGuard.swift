@@ -10,6 +10,7 @@ package struct PathGuard: Sendable {
   private static let mostHashedBytes = 1 << 20
   private static let surveyTimeout = Duration.seconds(3)
 
+  package let mounts = MountProbe()
   private let notes: PathNotes
   private let calls: TimedCalls
   private let surveys = TimedCalls(timeout: surveyTimeout)

@@ -16,7 +16,7 @@ import Foundation
 ///
 /// `ID/` is created and removed by a single rename. Warren 0.2.0 ignores the names that it does not know.
 package struct VolumeDirectories: Sendable {
-  let root: String
+  package let root: String
   let notesRoot: String
   /// The unfinished directories that a crash left. They are listed once, before any new work begins.
   private let leftovers: [String]

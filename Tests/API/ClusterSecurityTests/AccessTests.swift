@@ -97,7 +97,7 @@ import Testing
       "PutBackupDestination", "DeleteBackupDestination", "ListBackups", "ListBackupSnapshots", "RunBackup",
       "CheckBackups", "VerifyVolume", "RepairBackups", "PruneBackups",
       "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack", "CheckDeploy", "CheckSecondPort",
-      "EnableIngress", "GetIngress", "FindLayer", "CheckImages", "StartUpdate",
+      "EnableIngress", "GetIngress", "FindLayer", "CheckImages", "StartUpdate", "ForecastLoss",
     ]
     let needPeers: Set = ["GetClusterInfo", "RemoveNode", "ChangeNodeRole", "GetStatus", "TestAlert"]
     let needActivity: Set = ["GetOperation", "ListOperations", "RenewExport"]

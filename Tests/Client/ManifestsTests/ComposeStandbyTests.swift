@@ -28,6 +28,32 @@ import Testing
     #expect(spec.backups["/db"] == BackupPolicy(.off))
   }
 
+  @Test func theMostSpecificStandbyKeyDecides() throws {
+    let file = """
+      x-warren: {standby: {failover: auto}}
+      services:
+        a: {image: app, volumes: ['cache:/cache', 'db:/db']}
+        b: {image: app, volumes: ['cache:/cache'], x-warren: {standby: true}}
+        c: {image: app, volumes: ['db:/db'], x-warren: {standby: false}}
+        d: {image: app, x-warren: {standby: false}}
+        e: {image: app, volumes_from: [b]}
+      volumes: {cache: {x-warren: {standby: false}}, db: {x-warren: {standby: true}}}
+      """
+    let specs = try Documents().stack(file).services.map(\.spec).sorted { $0.name < $1.name }
+    #expect(specs.map(\.defaultStandby?.failover) == [.auto, .manual, nil, nil, .auto])
+    #expect(specs.map { $0.declinesStandby(at: nil) } == [false, true, false, true, true])
+    #expect(specs.map { $0.declinesStandby(at: "/image") } == [false, false, true, true, false])
+    #expect(specs.map { $0.declinesStandby(at: "/db") } == [false, false, false, true, false])
+    #expect(specs.allSatisfy { $0.declinesStandby(at: "/cache/") && $0.defaultStandby(at: "/cache") == nil })
+  }
+
+  @Test(arguments: [("", false), ("x-warren: {standby: false}, ", true)])
+  func onlyAWrittenFalseAcceptsTheRisk(top: String, declines: Bool) throws {
+    let spec = try Documents().stack("{\(top)services: {app: {image: app}}}").services[0].spec
+    #expect(spec.declinesStandby(at: nil) == declines)
+    #expect(spec.requiredFeatureLevel < .survival)
+  }
+
   @Test(arguments: [
     "maybe", "null", "[n2]", "{evry: 1m}", "{every: 0s}", "{every: soon}", "{failover: always}",
     "{failover: auto, every: 1h}",
@@ -37,8 +63,8 @@ import Testing
     #expect(throws: DocumentError.self) { try Documents().stack(file) }
   }
 
-  @Test(arguments: ["type: bind, source: /srv", "type: tmpfs"])
-  func aStandbyPolicyIsRefusedOnAnAbsoluteBindMountOrATmpfs(mount: String) {
+  @Test(arguments: ["type: bind, source: /srv, read_only: true", "type: bind, source: /run/app", "type: tmpfs"])
+  func aStandbyPolicyIsRefusedOnAMountThatCannotBeSharedData(mount: String) {
     let file = "{services: {app: {image: app, volumes: [{\(mount), target: /d, x-warren: {standby: true}}]}}}"
     #expect(throws: DocumentError.self) { try Documents().stack(file) }
   }

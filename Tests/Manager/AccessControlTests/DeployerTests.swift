@@ -48,6 +48,28 @@ import WarrenProto
     } catch let error as WarrenError where error.code == .permissionDenied { return error.message }
   }
 
+  @Test mutating func aDeployerCannotChangeOrEvadeADefaultStandby() throws {
+    #expect(try refusal(of: Self.file { $0.declinedStandbys = ["/data"] }) == "")
+    #expect(try refusal(of: Self.file { $0.defaultStandby = StandbyPolicy() }).contains("x-warren.standby"))
+    func file(_ change: (inout ServiceSpec) -> Void = { _ in }) -> StackFixture.File {
+      Self.file {
+        $0.defaultStandby = StandbyPolicy()
+        change(&$0)
+      }
+    }
+    try stack.addWorker("n2")
+    try stack.deploy(file())
+    var group = StandbyGroup(id: "g", primary: "n1")
+    let volume = try stack.view.findVolume("shop_data")
+    group.members = [volume.id: volume.dataID]
+    try stack.cluster.update { [group] in try $0.put(group) }
+    #expect(try refusal(of: file { $0.task.container.env = ["A=b"] }) == "")
+    let changes: [(inout ServiceSpec) -> Void] = [
+      { $0.defaultStandby = nil }, { $0.declinedStandbys = ["/data"] }, { $0.task.container.mounts[0].readOnly = true },
+    ]
+    for change in changes { #expect(try refusal(of: file(change)).contains("x-warren.standby")) }
+  }
+
   @Test func aDeployerCanChangeOnlyItsOwnStack() throws {
     var file = Self.file {
       $0.task.container.image = "localhost/shop-app:2"
@@ -114,6 +136,22 @@ import WarrenProto
     let stop = Warren_V1_ControlServicesRequest.with { $0.services = ["shop_app"] }
     #expect(throws: WarrenError.self) { try deployer.admit(stop, entersContainers: false, in: view) }
     let image = ImageRecord(reference: "localhost/shop-app:1", digests: [], archiveBytes: 1)
-    #expect(throws: WarrenError.self) { try deployer.requireLoadable([image], in: view) }
+    #expect(throws: WarrenError.self) { try deployer.requireLoadable([image], without: [], in: view) }
+  }
+
+  @Test mutating func aDeployersArchiveMayLeaveOutOnlyTheLayersOfItsOwnBuilds() throws {
+    try stack.deploy(Self.file("bank"))
+    var own = ImageRecord(reference: "localhost/shop-app:1", digests: [], archiveBytes: 1)
+    own.layers = ["sha256:own"]
+    var other = ImageRecord(reference: "localhost/bank-app:1", digests: [], archiveBytes: 1)
+    other.layers = ["sha256:other"]
+    try stack.cluster.update { [own, other] in for record in [own, other] { try $0.put(record) } }
+    let view = stack.view
+    try deployer.requireLoadable([own], without: own.layers, in: view)
+    let refusal = #expect(throws: WarrenError.self) {
+      try deployer.requireLoadable([own], without: other.layers, in: view)
+    }
+    // With this code, a client sends the archive again with all layers.
+    #expect(refusal?.code == .invalidArgument)
   }
 }

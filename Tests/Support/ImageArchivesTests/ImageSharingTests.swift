@@ -42,6 +42,31 @@ import Testing
     return try await archive.reduce(into: []) { $0 += $1 }
   }
 
+  /// Inspects an archive as a deployer's is, and expects these blobs to be absent.
+  private func approve(_ files: [(digest: Digest, bytes: [UInt8])], absent expected: [Digest]) async throws {
+    var tar = TarWriter()
+    tar.file("index.json", index(image.descriptor))
+    for file in files { tar.file("blobs/sha256/\(file.digest.hex)", file.bytes) }
+    _ = try await ArchiveInspector.inspect(
+      .pieces(of: tar.finish()), approve: { _, absent in #expect(absent == Set(expected.map(\.description))) }
+    ) { passed in
+      for try await _ in passed {}
+      return []
+    }
+  }
+
+  @Test func anApprovalLearnsWhichBlobsAnArchiveLeavesToTheNode() async throws {
+    try await approve(image.blobs, absent: [])
+    for blob in image.blobs {
+      try await approve(image.blobs.filter { $0.digest != blob.digest }, absent: [blob.digest])
+    }
+  }
+
+  @Test func aBlobWithOtherBytesThanItsNameSaysIsNotApproved() async throws {
+    let forged = [(digest: image.blobs[0].digest, bytes: other.layers[0])] + image.blobs.dropFirst()
+    await #expect(throws: WarrenError.self) { try await approve(forged, absent: []) }
+  }
+
   @Test func ociAndDockerArchivesOfAnImageGiveTheSameManifestDigest() async throws {
     for archive in [image.ociArchive(), image.dockerArchive()] {
       let records = try await inspect(archive)

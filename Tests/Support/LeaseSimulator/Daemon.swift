@@ -8,6 +8,8 @@ final class Daemon {
   private unowned let world: World
   private unowned let machine: Machine
   private let startedAt: Duration
+  let registration: World.Registration
+  private(set) var isShuttingDown = false
   private var position: Int
   private var holder: LeaseHolder?
   private var grantor: LeaseGrantor
@@ -18,10 +20,14 @@ final class Daemon {
     self.machine = machine
     startedAt = machine.clock
     position = machine.journaled
-    grantor = LeaseGrantor(.standby(machine.id))
+    grantor = LeaseGrantor(.standby(machine.id), returned: machine.returned)
+    let startedAt = max(world.date, machine.aliveAt + .milliseconds(1))
+    let absentSince = machine.aliveAt + .seconds(40)
+    registration = .init(startedAt: startedAt, absence: min(absentSince, startedAt)..<startedAt)
+    machine.aliveAt = startedAt
     followPlan()
     if machine.writer?.epoch == plan.epoch { holder?.adoptWriter() }
-    if world.bug == .restartRenewsFence { machine.writer?.fenceClosesAt? = startedAt + LeaseTerms.duration }
+    if world.bug == .restartRenewsFence { machine.writer?.fenceClosesAt? = self.startedAt + LeaseTerms.duration }
   }
 
   var plan: LeaseTerms { world.log[position] }
@@ -31,9 +37,37 @@ final class Daemon {
 
   func tick() {
     followLeader()
-    if machine.diskFullUntil <= world.now { machine.journaled = position }
+    if machine.takesWrites { machine.journaled = position }
+    if !machine.isStalled, world.date - machine.aliveAt >= .seconds(30) { machine.aliveAt = world.date }
     enforce()
     if world.random.chance(20) { replicate() }
+  }
+
+  /// Stops the writer, sends a last copy, and gives the lease back.
+  func shutDown() {
+    isShuttingDown = true
+    machine.writer = nil
+    guard replicate() || world.bug == .givesBackWithoutCopy, durable == plan, holder != nil,
+      let standby = world.machine(plan.standby), let peer = standby.daemon
+    else { return }
+    let lease = ReturnedLease(by: registration.startedAt, generation: plan.generation)
+    // A connection does not outlive the daemon that accepted it.
+    world.send(from: machine, to: standby) {
+      if standby.daemon === peer { peer.changeGrantor { $0.takeBack(lease, terms: peer.plan, now: peer.now) } }
+    }
+  }
+
+  /// Nil if the change cannot be stored.
+  @discardableResult
+  private func changeGrantor<Value>(_ change: (inout LeaseGrantor) -> Value) -> Value? {
+    var changed = grantor
+    let value = change(&changed)
+    if changed.returned != machine.returned, changed.returned != nil || world.bug != .grantNotStored {
+      guard machine.takesWrites else { return nil }
+      machine.returned = changed.returned
+    }
+    grantor = changed
+    return value
   }
 
   private func followLeader() {
@@ -42,9 +76,12 @@ final class Daemon {
       session = leader
       position = world.log.count - 1
       leader.openSession(of: machine)
+      if world.bug != .startNotStored || world.registered[machine.id] == nil {
+        world.registered[machine.id] = registration
+      }
     }
     session?.heartbeat(of: machine)
-    if session != nil, session === world.leader, machine.plansStalledUntil <= world.now {
+    if session != nil, session === world.leader, machine.plansStalledUntil <= world.now, !machine.isStalled {
       position = min(position + 1, world.log.count - 1)
     }
     followPlan()
@@ -62,12 +99,14 @@ final class Daemon {
     let node = machine.id
     if let session { ask(.leader, on: session.machine) { session.answer(node, epoch: terms.epoch) } }
     if let standby = world.machine(terms.standby), world.bug != .standbyNotAsked {
-      ask(.standby(standby.id), on: standby) { standby.daemon?.answer(node, epoch: terms.epoch) }
+      ask(.standby(standby.id), on: standby) { [startedAt = registration.startedAt] in
+        standby.daemon?.answer(node, daemon: startedAt, epoch: terms.epoch)
+      }
     }
   }
 
-  private func answer(_ node: NodeID, epoch: UInt64) -> LeaseAnswer {
-    grantor.answer(node, epoch: epoch, terms: plan, now: now)
+  private func answer(_ node: NodeID, daemon: Timestamp, epoch: UInt64) -> LeaseAnswer? {
+    changeGrantor { $0.answer(node, daemon: daemon, epoch: epoch, terms: plan, now: now) }
   }
 
   private func ask(_ role: LeaseGrantor.Role, on other: Machine, _ decide: @escaping () -> LeaseAnswer?) {
@@ -89,7 +128,7 @@ final class Daemon {
       machine.writer = nil
       world.note(.writerStopped, "\(machine.id)")
     }
-    guard let holder else { return }
+    guard let holder, !isShuttingDown else { return }
     if machine.writer == nil, holder.mayStart(now: now) || world.bug == .startsWithoutGrant { startWriter() }
     if !plan.isAutomatic {
       machine.writer?.fenceClosesAt = nil
@@ -106,13 +145,15 @@ final class Daemon {
     }
   }
 
-  private func replicate() {
+  @discardableResult
+  private func replicate() -> Bool {
     guard let holder, let standby = world.machine(plan.standby), machine.talks(to: standby),
-      standby.daemon?.plan == plan, plan.promotion == nil, standby.diskFullUntil <= world.now
-    else { return }
+      standby.daemon?.plan == plan, plan.promotion == nil, standby.takesWrites, !machine.isStalled
+    else { return false }
     let isArmed = machine.writer == nil || machine.writer?.fenceClosesAt != nil
     let wasFenced = standby.copy?.terms == plan && standby.copy?.isFenced == true
     let isFenced = wasFenced || holder.isFenced(durable: durable, isArmed: isArmed)
     standby.copy = Machine.Copy(terms: plan, isFenced: isFenced, madeAt: world.now)
+    return true
   }
 }

@@ -5,10 +5,10 @@ import SimulationEngine
 /// Injects faults and operator actions into the simulated cluster.
 struct Faults {
   private enum Kind: CaseIterable {
-    case partition, isolation, oneWayCuts, kill, pause, powerCut, fullDisk, stalledPlans
+    case partition, isolation, oneWayCuts, kill, pause, powerCut, fullDisk, stalledPlans, stalledDisk, reboot
     case election, newStandby, newMode, cancellation, command
     // Sequences of faults that would occur too rarely by chance.
-    case siteRestart, repeatedPromotion, lostMachine, unsavedPlan
+    case siteRestart, repeatedPromotion, lostMachine, unsavedPlan, rebootAndDie, sitePowerCut
   }
 
   private let world: World
@@ -42,6 +42,19 @@ struct Faults {
     case .fullDisk:
       for machine in world.random.chance(50) ? [target] : world.machines { machine.diskFullUntil = world.now + length }
     case .stalledPlans: target.plansStalledUntil = world.now + length
+    case .stalledDisk:
+      for machine in world.random.chance(70) ? [target] : world.machines {
+        machine.stall = world.now..<world.now + world.time(upTo: 140)
+      }
+    case .reboot: reboot(target, after: length)
+    case .rebootAndDie: rebootAndDie(target, after: length)
+    case .sitePowerCut:
+      let site =
+        world.random.chance(50) ? world.machines : [world.group.primary, world.group.standby].compactMap(world.machine)
+      for machine in site {
+        machine.cutPower()
+        world.after(length + world.time(upTo: 30), machine.start)
+      }
     case .election: world.elect()
     case .unsavedPlan:
       for machine in world.machines { machine.diskFullUntil = world.now + length + 1 }
@@ -55,6 +68,42 @@ struct Faults {
     case .command: world.workingLeader?.failOverByCommand()
     case .siteRestart: restartSite()
     case .repeatedPromotion: repeatPromotion()
+    }
+  }
+
+  private func reboot(_ machine: Machine, after length: VirtualTime) {
+    guard let daemon = machine.daemon, machine.isAwake else { return }
+    daemon.shutDown()
+    world.after(world.time(upTo: 3)) {
+      guard machine.daemon === daemon else { return }
+      machine.cutPower()
+      world.after(length, machine.start)
+    }
+  }
+
+  /// A machine reboots while no failover is possible, and then reaches only one of its grantors before it dies.
+  private func rebootAndDie(_ machine: Machine, after length: VirtualTime) {
+    guard let standby = world.machine(world.group.standby), standby !== machine else { return }
+    partition(machine.bit | standby.bit)
+    reboot(machine, after: world.time(upTo: 3))
+    if world.random.chance(50) { world.after(.seconds(1)) { partition(standby.bit) } }
+    world.after(.seconds(15)) {
+      machine.cutPower()
+      standby.killDaemon()
+      standby.start()
+      partition(0)
+      world.after(length * 2, machine.start)
+    }
+  }
+
+  /// Stalls the primary's disk for good.
+  func stallPrimary() { world.machine(world.group.primary)?.stall = world.now..<VirtualTime.max }
+
+  /// Cuts the power of all machines for longer than `--max-loss`. The primary stays off.
+  func cutPowerOfSite() {
+    for machine in world.machines {
+      machine.cutPower()
+      if machine.id != world.group.primary { world.after(.seconds(200) + world.time(upTo: 10), machine.start) }
     }
   }
 
@@ -82,7 +131,7 @@ struct Faults {
   /// Injects an outage that must cause no failover. It is over within 150 s.
   func strikeHarmlessly() {
     guard let primary = world.machine(world.group.primary) else { return }
-    let kind = world.random.int(in: 0..<4)
+    let kind = world.random.int(in: 0..<5)
     world.note(.fault, "harmless \(kind)")
     switch kind {
     case 0: primary.pausedUntil = world.now + world.time(upTo: 9)
@@ -94,6 +143,9 @@ struct Faults {
         machine.cutPower()
         world.after(.seconds(30) + world.time(upTo: 100), machine.start)
       }
+    case 3:
+      let stall = world.now..<world.now + world.time(upTo: 140)
+      for machine in world.machines { machine.stall = stall }
     default:
       for machine in world.machines {
         machine.cuts = ~0

@@ -35,7 +35,9 @@ final class Leader {
   }
 
   func tick() {
-    guard let standby = world.machine(view.standby), view.promotion != nil || isDown(view.primary) else { return }
+    guard let standby = world.machine(view.standby) else { return }
+    let isLeaving = world.machine(view.primary)?.daemon?.isShuttingDown == true
+    guard view.promotion != nil || isDown(view.primary) || hasPrimaryStalledAlone || isLeaving else { return }
     if isDown(standby.id) { return cancel() }
     world.send(from: machine, to: standby) { [self, asked = view] in
       guard let status = standby.daemon?.status else { return }
@@ -45,15 +47,45 @@ final class Leader {
     }
   }
 
+  private var hasPrimaryStalledAlone: Bool {
+    !isDown(view.primary) && world.machine(view.primary)?.hasStalled(for: 60) == true
+      && world.machine(view.standby)?.hasStalled(for: 50) == false
+  }
+
   private func decide(_ node: NodeID, _ standby: GrantorStatus, _ replica: Promotion.Replica?) {
+    let isFinal = Promotion.isFinal(standby.returned, view, registered: world.registered[view.primary]?.startedAt)
+    let copiedAt = world.machine(node)?.copy?.madeAt ?? 0
+    let atStake = Duration.microseconds(world.lastWriteAt[view.epoch, default: 0] - copiedAt)
     if let promotion = view.promotion {
-      if Promotion.step(of: promotion, leader: status, standby: standby) == .promote { promote(node) }
-      return
+      guard Promotion.step(of: promotion, leader: status, standby: standby, isFinal: isFinal) == .promote else {
+        return
+      }
+      if isFinal { world.note(.losslessFailover, "to \(node)") }
+      if isFinal, atStake > .zero { world.violation = .finalCopy }
+      return promote(node)
     }
+    var counted = replica
+    counted?.isFinal = isFinal
+    counted?.age -= timeWithoutWrites(on: node, standby, copyAge: replica?.age ?? .zero)
     let obstacle = Promotion.obstacle(
-      view, maxLoss: World.maxLoss, isPrimaryDown: isDown(view.primary), replica: replica, leader: status,
+      view, maxLoss: world.maxLoss, isPrimaryDown: isDown(view.primary) || hasPrimaryStalledAlone || isFinal,
+      replica: counted, leader: status,
       standby: connectedAt[node].map { grantor.observe(standby, connectedFor: now - $0, now: now) })
-    if obstacle == nil { begin(.automaticPromotion) }
+    guard obstacle == nil || obstacle == .primaryMayReturn && hasPrimaryStalledAlone else { return }
+    if hasPrimaryStalledAlone { world.note(.stalledPromotion, "\(view.primary)") }
+    if !isFinal, replica?.age ?? .zero > world.maxLoss { world.note(.promotionAfterPowerCut, "\(node)") }
+    // The standby's answer may have been under way for 20 s, and clock rates differ.
+    if atStake > world.maxLoss + .seconds(30), !world.hasStaleMark { world.violation = .maxLoss }
+    begin(.automaticPromotion)
+  }
+
+  private func timeWithoutWrites(on node: NodeID, _ standby: GrantorStatus, copyAge: Duration) -> Duration {
+    PowerCut(
+      standby: world.registered[node]?.absence, managers: world.managers.map { world.registered[$0.id]?.absence }
+    )
+    .timeWithoutWrites(
+      since: world.date + copyAge * -1, standbySilence: standby.silence, leaderSilence: status.silence,
+      now: world.date)
   }
 
   /// Models `volume failover`, but only in the cases in which it promises safety: the copy is fenced, or the primary's

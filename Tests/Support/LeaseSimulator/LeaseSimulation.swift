@@ -17,6 +17,9 @@ package final class LeaseSimulation: SimulatedRun {
     case reconfiguration = "changes of standby or mode"
     case automaticPromotion = "automatic promotions"
     case manualPromotion = "promotions by command"
+    case stalledPromotion = "promotions for a stalled disk"
+    case promotionAfterPowerCut = "promotions of a copy that aged in a power cut"
+    case losslessFailover = "failovers to a final copy"
     case cancellation = "cancelled promotions"
     case failover = "failovers"
     case writerStarted = "starts of a writer"
@@ -38,6 +41,8 @@ package final class LeaseSimulation: SimulatedRun {
 
   private let world: World
   private let isHarmless: Bool
+  /// Whether the run has a single fault, which has to end in a failover.
+  private let mustFailOver: Bool
   private var election = AddressElection()
 
   package convenience init(seed: UInt64, traceLines: Int) { self.init(seed: seed, traceLines: traceLines, bug: nil) }
@@ -45,6 +50,10 @@ package final class LeaseSimulation: SimulatedRun {
   package init(seed: UInt64, traceLines: Int = 0, bug: SeededBug?) {
     world = World(seed: seed, traceLines: traceLines, bug: bug)
     isHarmless = world.random.chance(10)
+    mustFailOver = !isHarmless && world.random.chance(15)
+    if !isHarmless {
+      world.maxLoss = mustFailOver ? .seconds(100) : world.random.pick([.seconds(400), .seconds(40)]) ?? .zero
+    }
   }
 
   package func run() throws(LeaseViolation) {
@@ -56,14 +65,22 @@ package final class LeaseSimulation: SimulatedRun {
     while let (time, event) = world.queue.next(), time < Self.end {
       world.now = time
       events += 1
+      noteWrites()
       event()
       // A writer becomes reachable only by an event, so this covers every instant.
       if let broken = world.violation ?? brokenInvariant { throw LeaseViolation(property: broken) }
     }
+    if mustFailOver, world.group.epoch == 1 { throw LeaseViolation(property: .recovery) }
     guard mustHaveWriter else { return }
     world.counts[.availabilityJudged] += 1
     if world.machine(world.group.primary)?.reachableEpoch != world.group.epoch || isFailoverDue {
       throw LeaseViolation(property: .availability)
+    }
+  }
+
+  private func noteWrites() {
+    for machine in world.machines {
+      if let epoch = machine.reachableEpoch { world.lastWriteAt[epoch] = world.now }
     }
   }
 
@@ -79,6 +96,10 @@ package final class LeaseSimulation: SimulatedRun {
     if isHarmless {
       for second in [40, 250] { world.after(.seconds(second), faults.strikeHarmlessly) }
       return
+    }
+    if mustFailOver {
+      return world.after(
+        .seconds(40) + world.time(upTo: 60), world.random.chance(50) ? faults.cutPowerOfSite : faults.stallPrimary)
     }
     world.slowShare = world.random.pick([0, 0, 5, 40]) ?? 0
     for _ in 0..<world.random.int(in: 5...120) {
@@ -114,7 +135,7 @@ package final class LeaseSimulation: SimulatedRun {
     guard group.isAutomatic, let leader = world.workingLeader?.machine, let primary = world.machine(group.primary),
       let standby = world.machine(group.standby), let replica = standby.replica
     else { return false }
-    let isFresh = replica.generation == group.generation && replica.isFenced && replica.age <= World.maxLoss
+    let isFresh = replica.generation == group.generation && replica.isFenced && replica.age <= world.maxLoss
     return isFresh && leader.talks(to: standby) && !leader.talks(to: primary)
   }
 }

@@ -35,6 +35,11 @@ final class Machine {
   var pausedUntil: VirtualTime = 0
   var diskFullUntil: VirtualTime = 0
   var plansStalledUntil: VirtualTime = 0
+  /// The time in which the disk finishes no write.
+  var stall: Range<VirtualTime> = 0..<0
+  /// The files `alive` and `returned-leases.json`.
+  var aliveAt = Timestamp.epoch
+  var returned: ReturnedLease?
 
   init(_ number: Int, in world: World) {
     id = NodeID("n\(number)")
@@ -44,6 +49,9 @@ final class Machine {
   }
 
   var clock: Duration { .nanoseconds(world.now * clockRate) }
+  var isStalled: Bool { stall.contains(world.now) }
+  var takesWrites: Bool { diskFullUntil <= world.now && !isStalled }
+  func hasStalled(for seconds: Int) -> Bool { isStalled && world.now - stall.lowerBound >= .seconds(seconds) }
   var isAwake: Bool { daemon != nil && pausedUntil <= world.now }
 
   /// The epoch of the machine's writer, if clients can reach it. A client may be anywhere, even on this machine, so
@@ -77,6 +85,7 @@ final class Machine {
   }
 
   func killDaemon() {
+    if daemon != nil, world.date - aliveAt > .seconds(40) { world.hasStaleMark = true }
     daemon = nil
     leader = nil
     pausedUntil = 0

@@ -8,4 +8,7 @@ package enum SeededBug: CaseIterable, Sendable {
   case planTakenForDurable
   case startsWithoutGrant
   case standbyNotAsked
+  case givesBackWithoutCopy
+  case grantNotStored
+  case startNotStored
 }

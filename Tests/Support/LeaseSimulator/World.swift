@@ -4,8 +4,18 @@ import SimulationEngine
 
 /// Time, the network and the committed log. Consensus is abstract: the newest leader commits while it has a quorum.
 final class World {
-  static let maxLoss = Duration.seconds(400)
+  /// The stored facts about a node's daemon.
+  struct Registration {
+    var startedAt: Timestamp
+    var absence: PowerCut.Period?
+  }
 
+  var maxLoss = Duration.seconds(400)
+  var registered: [NodeID: Registration] = [:]
+  /// The last time at which clients could write in each epoch.
+  var lastWriteAt: [UInt64: VirtualTime] = [:]
+  /// Whether a daemon ended while it hung or its disk was stalled. The next daemon takes that time for an absence.
+  var hasStaleMark = false
   let bug: SeededBug?
   var random: SimulationRandom
   var trace: Trace
@@ -36,6 +46,7 @@ final class World {
     managers = (random.pick([[0, 1, 2], [2, 3, 4], [1, 2, 3], [4], [0, 1, 2, 3, 4]]) ?? []).map { machines[$0] }
   }
 
+  var date: Timestamp { Timestamp(nanosecondsSinceEpoch: Int64(now) * 1000) }
   var group: LeaseTerms { log[log.count - 1] }
   /// The leader, or nil if there is none or it has no quorum.
   var workingLeader: Leader? { leader?.isConfirmed == true ? leader : nil }

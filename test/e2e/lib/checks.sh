@@ -53,6 +53,12 @@ eventually() {
   done
 }
 
+# throughout SECONDS COMMAND...
+throughout() {
+  local end=$((SECONDS + $1))
+  while [ $SECONDS -lt $end ]; do "${@:2}" && sleep 0.5 || return 1; done
+}
+
 # print_callers: the file and line of each call that led here, innermost first, without those of the harness.
 print_callers() {
   local frame file

@@ -14,6 +14,10 @@ has_such_condition() {
   status_holds "any(.conditions[]?; .kind == \$kind and (.summary | test(\$text))) == $1" \
     --arg kind "$2" --arg text "$3"
 }
+# claims_no_loss VOLUME NODE: its last failover was from that node, and lost nothing.
+claims_no_loss() {
+  standby_is "$1" ".lastFailover | .fromNodeId == \"$2\" and .dataTime == null" && has_no_condition failed-over ''
+}
 
 # three_managers: h1 to h3, each with the PostgreSQL image.
 three_managers() {

@@ -25,11 +25,6 @@ is_cut_off() { cannot_connect fetches "$1" "$2" 2; }
 servers() { on h2 ps -eo pid=,ppid=,comm= | awk '$3 == "httpd" { up[$1] = $2 }
   END { for (pid in up) if (!(up[pid] in up)) print pid }' | sort | xargs; }
 servers_are() { equal "$(servers)" "$1"; }
-# throughout SECONDS COMMAND...
-throughout() {
-  local end=$((SECONDS + $1))
-  while [ $SECONDS -lt $end ]; do "${@:2}" && sleep 0.5 || return 1; done
-}
 # boot_h2 [cut]: with a new log.
 boot_h2() {
   fleet_boot h2

@@ -19,7 +19,9 @@ package struct DrainProgress: Sendable {
     case .removed: (here[task.id], waiting[task.id]) = (nil, nil)
     case .updated:
       let isPending = task.status.state == .pending
-      here[task.id] = task.nodeID == node && !isPending && !task.status.state.isTerminal && !task.isPinned ? task : nil
+      // A task on shared storage is pinned until the managers stop it, to move it with the other writers.
+      let stays = task.isPinned && task.desiredState == .running
+      here[task.id] = task.nodeID == node && !isPending && !task.status.state.isTerminal && !stays ? task : nil
       waiting[task.id] = isPending ? task : nil
       most = max(most, here.count)
     default: break

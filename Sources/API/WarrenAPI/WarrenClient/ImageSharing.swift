@@ -5,7 +5,7 @@ import SwiftProtobuf
 package import WarrenProto
 
 extension Warren_V1_WarrenAPI.ClientProtocol {
-  /// Asks the managers to copy an image to this node from a node on which a user has loaded it.
+  /// Asks the managers to copy an image to this node from another node.
   /// - Returns: whether this node now has the image. False if no node has it, and also if no manager answers in time,
   ///   so that the node can still pull from a registry while the managers are down.
   /// - Throws: if a copy has begun and failed.
@@ -22,6 +22,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         request.reference = image.reference
         request.digest = image.digest
         request.ownDigest = image.ownDigest
+        request.pulled = image.isPulled
         request.nodeID = node.rawValue
         try await self.shareImage(request) { response in
           for try await _ in response.messages { hasBegun.withLockedValue { $0 = true } }

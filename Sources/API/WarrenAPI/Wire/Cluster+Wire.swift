@@ -39,6 +39,7 @@ extension Cluster {
         certificate: authority.certificate, sealedKey: Array(authority.sealedKey), singleLabels: authority.singleLabels)
     }
     if wire.hasDashboard { dashboard = try DashboardSettings(wire: wire.dashboard) }
+    rebalancesAutomatically = !wire.noAutomaticRebalance
     if wire.hasDisabledDashboard { disabledDashboard = try DashboardSettings(wire: wire.disabledDashboard) }
     unknown = UnknownFields(of: wire)
   }
@@ -76,6 +77,7 @@ extension Cluster {
       message.privateAuthority.singleLabels = privateAuthority.singleLabels
     }
     if let dashboard { message.dashboard = dashboard.wire }
+    message.noAutomaticRebalance = !rebalancesAutomatically
     if let disabledDashboard { message.disabledDashboard = disabledDashboard.wire }
     message.restore(unknown)
     return message

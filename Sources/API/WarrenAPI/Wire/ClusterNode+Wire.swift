@@ -22,6 +22,8 @@ extension ClusterNode {
     raftAddress = wire.raftAddress
     runtimeProblem = wire.runtimeProblem
     keys = wire.keys
+    returnedAt = wire.hasReturnedAt ? Timestamp(wire: wire.returnedAt) : nil
+    flaps = Int(wire.flaps)
     downAt = wire.hasDownAt ? Timestamp(wire: wire.downAt) : nil
     keysSince = wire.hasKeysSince ? Timestamp(wire: wire.keysSince) : nil
     memberID = wire.memberID
@@ -59,6 +61,8 @@ extension ClusterNode {
     node.raftAddress = raftAddress
     node.runtimeProblem = runtimeProblem
     node.keys = keys
+    if let returnedAt { node.returnedAt = returnedAt.wire }
+    node.flaps = UInt32(clamping: flaps)
     if let downAt { node.downAt = downAt.wire }
     if let keysSince { node.keysSince = keysSince.wire }
     node.memberID = memberID

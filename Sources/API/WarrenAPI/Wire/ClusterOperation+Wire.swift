@@ -116,6 +116,7 @@ extension FailoverRequest {
   package init(wire: Warren_V1_Failover) {
     self.init(group: wire.groupID, epoch: wire.epoch)
     if wire.hasDataTime { dataTime = Timestamp(wire: wire.dataTime) }
+    isLossless = wire.lossless
     isAutomatic = wire.automatic
     emptyVolumes = wire.emptyVolumes
   }
@@ -125,6 +126,7 @@ extension FailoverRequest {
       $0.groupID = group
       $0.epoch = epoch
       if let dataTime { $0.dataTime = dataTime.wire }
+      $0.lossless = isLossless
       $0.automatic = isAutomatic
       $0.emptyVolumes = emptyVolumes
     }

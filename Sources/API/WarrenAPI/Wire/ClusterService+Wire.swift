@@ -21,6 +21,7 @@ extension ClusterService {
     pulledDigest = wire.pulledDigest
     scheduleState = ScheduleState(wire: wire.scheduleState)
     if !wire.portNodeID.isEmpty { portNode = NodeID(wire.portNodeID) }
+    if !wire.spareImageNodeID.isEmpty { spareImageNode = NodeID(wire.spareImageNodeID) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -49,6 +50,7 @@ extension ClusterService {
     message.pulledDigest = pulledDigest
     if scheduleState != ScheduleState() { message.scheduleState = scheduleState.wire }
     message.portNodeID = portNode?.rawValue ?? ""
+    message.spareImageNodeID = spareImageNode?.rawValue ?? ""
     message.restore(unknown)
     return message
   }

@@ -17,6 +17,7 @@ extension ClusterTask {
     isStandby = wire.standby
     if wire.hasRetiredAt { retiredAt = Timestamp(wire: wire.retiredAt) }
     supersededBy = wire.supersededBy
+    hasFailedOnNode = wire.failedOnNode
     imageDigest = wire.imageDigest
     rollbackImage = wire.rollbackImage
     startsAfter = wire.startsAfter
@@ -53,6 +54,7 @@ extension ClusterTask {
       $0.standby = isStandby
       if let retiredAt { $0.retiredAt = retiredAt.wire }
       $0.supersededBy = supersededBy
+      $0.failedOnNode = hasFailedOnNode
       $0.imageDigest = imageDigest
       $0.rollbackImage = rollbackImage
       $0.startsAfter = startsAfter

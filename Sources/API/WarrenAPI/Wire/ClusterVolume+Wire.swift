@@ -24,6 +24,7 @@ extension ClusterVolume {
     if wire.hasInheritedBackup { inheritedBackup = try BackupPolicy(wire: wire.inheritedBackup) }
     if wire.hasStandby { standby = try StandbyPolicy(wire: wire.standby) }
     if wire.hasDeclaredStandby { declaredStandby = try StandbyPolicy(wire: wire.declaredStandby) }
+    if wire.hasShared { shared = SharedStorage(wire: wire.shared) }
     if wire.hasSuperseded { superseded = Superseded(wire: wire.superseded) }
     if wire.hasEpochStart { epochStart = Timestamp(wire: wire.epochStart) }
     if wire.disposal != .unspecified {
@@ -56,6 +57,7 @@ extension ClusterVolume {
     if let epochStart { message.epochStart = epochStart.wire }
     if let standby { message.standby = standby.wire }
     if let declaredStandby { message.declaredStandby = declaredStandby.wire }
+    if let shared { message.shared = shared.wire }
     if let superseded { message.superseded = superseded.wire }
     if let origin { message.origin = origin.wire }
     if let disposal { message.disposal = Warren_V1_Disposal(disposal) }
@@ -105,6 +107,8 @@ extension VolumeBinding {
     if wire.hasNote { note = KeyNote(wire: wire.note) }
     createsSubpath = wire.createsSubpath
     isSealed = wire.sealed
+    if wire.hasMount { mount = NodeMount(wire: wire.mount) }
+    isSpread = wire.spread
   }
 
   var wire: Warren_V1_VolumeBinding {
@@ -116,6 +120,8 @@ extension VolumeBinding {
       if let note { $0.note = note.wire }
       $0.createsSubpath = createsSubpath
       $0.sealed = isSealed
+      if let mount { $0.mount = mount.wire }
+      $0.spread = isSpread
     }
   }
 }
@@ -180,12 +186,14 @@ extension VolumeImport {
 extension Warren_V1_Task {
   /// Whether the task must stay on its node, usually because its data is there. Mirrors `ClusterTask.isPinned`.
   package var isPinned: Bool {
-    let createsPath = spec.container.mounts.contains { $0.create && !$0.readOnly }
+    let spread = paths.filter(\.spread).map(\.target)
+    let createsPath = spec.container.mounts.contains { $0.create && !$0.readOnly && !spread.contains($0.target) }
     return slot > 0 && (spec.pin || createsPath || (volumes + paths).contains(where: \.pins))
   }
 
   /// Names the volume or path that ties this task to its node, for messages to the user.
   package var pinnedData: String {
-    volumes.first(where: \.pins).map { "volume \($0.name)" } ?? paths.first(where: \.pins)?.path ?? "its data"
+    let isLocal = { (binding: Warren_V1_VolumeBinding) in binding.pins && !binding.hasMount }
+    return volumes.first(where: isLocal).map { "volume \($0.name)" } ?? paths.first(where: isLocal)?.path ?? "its data"
   }
 }

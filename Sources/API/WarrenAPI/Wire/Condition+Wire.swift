@@ -78,6 +78,7 @@ extension NodeFaults {
     dockerCopies = wire.dockerCopies
     failedHelpers = wire.failedHelpers
     unfinishedTakeovers = wire.unfinishedTakeovers
+    isTakeoverRunning = wire.takeoverRunning
     dashboardProblem = wire.dashboardProblem
     if wire.hasCertificateExpiresAt { certificateExpiresAt = Timestamp(wire: wire.certificateExpiresAt) }
     unreachablePeers = wire.unreachablePeers.map { NodeID($0) }
@@ -96,6 +97,7 @@ extension NodeFaults {
       $0.dockerCopies = dockerCopies
       $0.failedHelpers = failedHelpers
       $0.unfinishedTakeovers = unfinishedTakeovers
+      $0.takeoverRunning = isTakeoverRunning
       $0.dashboardProblem = dashboardProblem
       if let certificateExpiresAt { $0.certificateExpiresAt = certificateExpiresAt.wire }
       $0.unreachablePeers = unreachablePeers.map(\.rawValue)

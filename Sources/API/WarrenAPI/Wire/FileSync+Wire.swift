@@ -76,3 +76,23 @@ extension FileSyncReport {
     }
   }
 }
+
+extension MountChange {
+  package init(wire: Warren_V1_MountChange) throws(WarrenError) {
+    self.init(service: wire.service, target: wire.target, node: NodeID(wire.nodeID))
+    sync = try FileSync(wire: wire.sync)
+    contents = Array(wire.contents)
+    isNew = wire.isNew
+  }
+
+  package var wire: Warren_V1_MountChange {
+    .with {
+      $0.service = service
+      $0.target = target
+      $0.nodeID = node.rawValue
+      $0.sync = sync.wire
+      $0.contents = .init(contents)
+      $0.isNew = isNew
+    }
+  }
+}

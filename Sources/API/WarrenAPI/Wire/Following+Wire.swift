@@ -9,7 +9,11 @@ extension StackSource {
     profiles = wire.profiles
     ignoresUnsupported = wire.ignoreUnsupported
     inputs = wire.inputs
+    buildInputs = wire.buildInputs
     variables = wire.variables
+    missingVariables = wire.missingVariables
+    digests = wire.digests
+    formerCheckout = wire.formerCheckout
     commit = wire.commit
     contentCommit = wire.contentCommit
     isUnfinished = wire.unfinished
@@ -27,7 +31,11 @@ extension StackSource {
       $0.profiles = profiles
       $0.ignoreUnsupported = ignoresUnsupported
       $0.inputs = inputs
+      $0.buildInputs = buildInputs
       $0.variables = variables
+      $0.missingVariables = missingVariables
+      $0.digests = digests
+      $0.formerCheckout = formerCheckout
       $0.commit = commit
       $0.contentCommit = contentCommit
       $0.unfinished = isUnfinished
@@ -43,6 +51,9 @@ extension FollowFailure {
     subject = wire.subject
     inputs = wire.inputs
     since = Timestamp(wire: wire.since)
+    if wire.hasTriedAt { triedAt = Timestamp(wire: wire.triedAt) }
+    isBeforeDeploy = wire.beforeDeploy
+    isOfReading = wire.ofReading
   }
 
   package var wire: Warren_V1_FollowFailure {
@@ -53,6 +64,9 @@ extension FollowFailure {
       $0.reason = reason
       $0.inputs = inputs
       $0.since = since.wire
+      if let triedAt { $0.triedAt = triedAt.wire }
+      $0.beforeDeploy = isBeforeDeploy
+      $0.ofReading = isOfReading
     }
   }
 }
@@ -63,6 +77,7 @@ extension Follower {
     if wire.hasInterval { interval = Duration(wire: wire.interval) }
     rehearses = wire.rehearse
     wrapper = wire.wrapper
+    stackWrappers = wire.stackWrappers
     if wire.hasProblemSince {
       problem = Problem(wire.problem, isOfFetch: wire.fetchFailed, since: Timestamp(wire: wire.problemSince))
     }
@@ -74,6 +89,7 @@ extension Follower {
       if let interval { $0.interval = interval.wire }
       $0.rehearse = rehearses
       $0.wrapper = wrapper
+      $0.stackWrappers = stackWrappers
       $0.lastPassAt = lastPassAt.wire
       guard let problem else { return }
       $0.problem = problem.reason

@@ -7,6 +7,7 @@ extension ImageRecord {
     self.init(reference: wire.reference, digests: Set(wire.digests), archiveBytes: wire.archiveBytes)
     meta = Meta(wire: wire.meta)
     nodes = Set(wire.nodeIds.map { NodeID($0) })
+    layers = Set(wire.layers)
     lastUser = wire.lastUser
     unusedSince = wire.hasUnusedSince ? Timestamp(wire: wire.unusedSince) : nil
     origin = Origin(rawValue: UInt8(clamping: wire.origin.rawValue)) ?? .local
@@ -20,6 +21,7 @@ extension ImageRecord {
       $0.reference = id.rawValue
       $0.meta = meta.wire
       $0.digests = digests.sorted()
+      $0.layers = layers.sorted()
       $0.archiveBytes = archiveBytes
       $0.nodeIds = nodes.map(\.rawValue).sorted()
       $0.lastUser = lastUser

@@ -41,6 +41,9 @@ extension GrantorStatus {
     self.init(
       remaining: Duration(wire: wire.remaining), silence: Duration(wire: wire.silence),
       hasHeardPrimary: wire.heardPrimary, revokedFor: OperationID(wire: wire.revokedFor))
+    if wire.hasReturnedBy {
+      returned = ReturnedLease(by: Timestamp(wire: wire.returnedBy), generation: wire.returnedGeneration)
+    }
   }
 
   package var wire: Warren_V1_GrantorStatus {
@@ -49,6 +52,9 @@ extension GrantorStatus {
       $0.silence = silence.wire
       $0.heardPrimary = hasHeardPrimary
       $0.revokedFor = revokedFor?.rawValue ?? ""
+      guard let returned else { return }
+      $0.returnedBy = returned.daemon.wire
+      $0.returnedGeneration = returned.generation
     }
   }
 }

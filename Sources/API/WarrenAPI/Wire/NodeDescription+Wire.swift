@@ -13,6 +13,8 @@ extension NodeDescription {
     dataDirectory = wire.dataDirectory
     bootID = wire.bootID
     if wire.hasOutage { outage = Duration(wire: wire.outage) }
+    if wire.hasStartedAt { startedAt = Timestamp(wire: wire.startedAt) }
+    if wire.hasAbsentSince { absentSince = Timestamp(wire: wire.absentSince) }
     if wire.hasDevices { devices = NodeDevices(wire: wire.devices) }
     unknown = UnknownFields(of: wire)
   }
@@ -33,6 +35,8 @@ extension NodeDescription {
       $0.dataDirectory = dataDirectory
       $0.bootID = bootID
       if let outage { $0.outage = outage.wire }
+      if let startedAt { $0.startedAt = startedAt.wire }
+      if let absentSince { $0.absentSince = absentSince.wire }
       if let devices { $0.devices = devices.wire }
       $0.restore(unknown)
     }

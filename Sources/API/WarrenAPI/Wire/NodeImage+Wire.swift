@@ -8,6 +8,7 @@ extension NodeImage {
       createdAt: Timestamp(wire: wire.createdAt), inUse: wire.inUse)
     defaults = wire.hasDefaults ? try? ContainerSpec(wire: wire.defaults) : nil
     platform = wire.platform
+    isSpare = wire.spare
   }
 
   /// - Parameter node: the node that has the image.
@@ -19,6 +20,7 @@ extension NodeImage {
       if createdAt != .epoch { $0.createdAt = createdAt.wire }
       $0.nodeID = node.rawValue
       $0.inUse = inUse
+      $0.spare = isSpare
       guard withDefaults, let defaults else { return }
       $0.defaults = defaults.wire
       $0.platform = platform

@@ -18,6 +18,7 @@ extension Rollout {
     isPausedByFailure = wire.pausedByFailure
     isRolledBackByFailure = wire.rolledBackByFailure
     isRebalance = wire.rebalance
+    isAutomatic = wire.automatic
     patience = Duration(wire: wire.patience)
     unknown = UnknownFields(of: wire)
   }
@@ -42,6 +43,7 @@ extension Rollout {
       $0.pausedByFailure = isPausedByFailure
       $0.rolledBackByFailure = isRolledBackByFailure
       $0.rebalance = isRebalance
+      $0.automatic = isAutomatic
       if patience != .zero { $0.patience = patience.wire }
       $0.restore(unknown)
     }

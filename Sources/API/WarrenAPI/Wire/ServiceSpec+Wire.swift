@@ -26,9 +26,12 @@ extension ServiceSpec {
     https = try wire.https.map(HTTPSName.init(wire:))
     http = try wire.http.map(HTTPSName.init(wire:))
     usesGRPC = wire.grpc
+    isDisposable = wire.disposable
     if wire.hasSchedule { schedule = JobSchedule(wire: wire.schedule) }
     for (target, policy) in wire.backups { backups[target] = try BackupPolicy(wire: policy) }
     for (target, policy) in wire.standbys { standbys[target] = try StandbyPolicy(wire: policy) }
+    if wire.hasDefaultStandby { defaultStandby = try StandbyPolicy(wire: wire.defaultStandby) }
+    declinedStandbys = Set(wire.noStandby)
     if wire.hasImageUpdates { imageUpdates = ImageUpdatePolicy(wire: wire.imageUpdates) }
     unknown = UnknownFields(of: wire)
   }
@@ -52,9 +55,12 @@ extension ServiceSpec {
       $0.https = https.map(\.wire)
       $0.http = http.map(\.wire)
       $0.grpc = usesGRPC
+      $0.disposable = isDisposable
       if let schedule { $0.schedule = schedule.wire }
       $0.backups = backups.mapValues(\.wire)
       $0.standbys = standbys.mapValues(\.wire)
+      if let defaultStandby { $0.defaultStandby = defaultStandby.wire }
+      $0.noStandby = declinedStandbys.sorted()
       if let imageUpdates { $0.imageUpdates = imageUpdates.wire }
       $0.restore(unknown)
     }

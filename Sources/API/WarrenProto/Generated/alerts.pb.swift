@@ -418,53 +418,108 @@ package nonisolated struct Warren_V1_GetStatusRequest: Sendable {
   package init() {}
 }
 
-package nonisolated struct Warren_V1_GetStatusResponse: Sendable {
+package nonisolated struct Warren_V1_GetStatusResponse: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// always set
   package var healthy: Bool {
-    get {_healthy ?? false}
-    set {_healthy = newValue}
+    get {_storage._healthy ?? false}
+    set {_uniqueStorage()._healthy = newValue}
   }
   /// Returns true if `healthy` has been explicitly set.
-  package var hasHealthy: Bool {self._healthy != nil}
+  package var hasHealthy: Bool {_storage._healthy != nil}
   /// Clears the value of `healthy`. Subsequent reads from it will return its default value.
-  package mutating func clearHealthy() {self._healthy = nil}
+  package mutating func clearHealthy() {_uniqueStorage()._healthy = nil}
 
   /// the critical ones first
-  package var conditions: [Warren_V1_Condition] = []
+  package var conditions: [Warren_V1_Condition] {
+    get {_storage._conditions}
+    set {_uniqueStorage()._conditions = newValue}
+  }
 
   /// how many more there are
-  package var omitted: UInt32 = 0
+  package var omitted: UInt32 {
+    get {_storage._omitted}
+    set {_uniqueStorage()._omitted = newValue}
+  }
 
-  package var silences: [Warren_V1_AlertSilence] = []
+  package var silences: [Warren_V1_AlertSilence] {
+    get {_storage._silences}
+    set {_uniqueStorage()._silences = newValue}
+  }
 
-  package var nodes: UInt32 = 0
+  package var nodes: UInt32 {
+    get {_storage._nodes}
+    set {_uniqueStorage()._nodes = newValue}
+  }
 
-  package var services: UInt32 = 0
+  package var services: UInt32 {
+    get {_storage._services}
+    set {_uniqueStorage()._services = newValue}
+  }
 
-  package var gaps: [Warren_V1_ProtectionGap] = []
+  package var gaps: [Warren_V1_ProtectionGap] {
+    get {_storage._gaps}
+    set {_uniqueStorage()._gaps = newValue}
+  }
 
-  package var drainedNodes: [String] = []
+  package var drainedNodes: [String] {
+    get {_storage._drainedNodes}
+    set {_uniqueStorage()._drainedNodes = newValue}
+  }
 
-  package var rebootingNodes: [String] = []
+  package var rebootingNodes: [String] {
+    get {_storage._rebootingNodes}
+    set {_uniqueStorage()._rebootingNodes = newValue}
+  }
 
   /// of the last day, the latest first; they do not make the cluster unhealthy
-  package var incidents: [Warren_V1_Incident] = []
+  package var incidents: [Warren_V1_Incident] {
+    get {_storage._incidents}
+    set {_uniqueStorage()._incidents = newValue}
+  }
 
   /// The same for backups and operations that failed. They are apart, because older clients take each incident for a task's.
-  package var failedWork: [Warren_V1_Incident] = []
+  package var failedWork: [Warren_V1_Incident] {
+    get {_storage._failedWork}
+    set {_uniqueStorage()._failedWork = newValue}
+  }
 
   /// of the last day: machines that went down without a shutdown
-  package var outages: [Warren_V1_Incident] = []
+  package var outages: [Warren_V1_Incident] {
+    get {_storage._outages}
+    set {_uniqueStorage()._outages = newValue}
+  }
+
+  /// those that "stack follow" passes over, without a condition
+  package var skippedStacks: [Warren_V1_StackSummary] {
+    get {_storage._skippedStacks}
+    set {_uniqueStorage()._skippedStacks = newValue}
+  }
+
+  /// absent on one machine
+  package var forecast: Warren_V1_LossSummary {
+    get {_storage._forecast ?? Warren_V1_LossSummary()}
+    set {_uniqueStorage()._forecast = newValue}
+  }
+  /// Returns true if `forecast` has been explicitly set.
+  package var hasForecast: Bool {_storage._forecast != nil}
+  /// Clears the value of `forecast`. Subsequent reads from it will return its default value.
+  package mutating func clearForecast() {_uniqueStorage()._forecast = nil}
+
+  /// those that a drain has stopped
+  package var drainedServices: [String] {
+    get {_storage._drainedServices}
+    set {_uniqueStorage()._drainedServices = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _healthy: Bool? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The events of one action and service, counted.
@@ -1207,88 +1262,167 @@ nonisolated extension Warren_V1_GetStatusRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0\u{1}gaps\0\u{3}drained_nodes\0\u{3}rebooting_nodes\0\u{1}incidents\0\u{3}failed_work\0\u{1}outages\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0\u{1}gaps\0\u{3}drained_nodes\0\u{3}rebooting_nodes\0\u{1}incidents\0\u{3}failed_work\0\u{1}outages\0\u{3}skipped_stacks\0\u{1}forecast\0\u{3}drained_services\0")
+
+  fileprivate class _StorageClass {
+    var _healthy: Bool? = nil
+    var _conditions: [Warren_V1_Condition] = []
+    var _omitted: UInt32 = 0
+    var _silences: [Warren_V1_AlertSilence] = []
+    var _nodes: UInt32 = 0
+    var _services: UInt32 = 0
+    var _gaps: [Warren_V1_ProtectionGap] = []
+    var _drainedNodes: [String] = []
+    var _rebootingNodes: [String] = []
+    var _incidents: [Warren_V1_Incident] = []
+    var _failedWork: [Warren_V1_Incident] = []
+    var _outages: [Warren_V1_Incident] = []
+    var _skippedStacks: [Warren_V1_StackSummary] = []
+    var _forecast: Warren_V1_LossSummary? = nil
+    var _drainedServices: [String] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _healthy = source._healthy
+      _conditions = source._conditions
+      _omitted = source._omitted
+      _silences = source._silences
+      _nodes = source._nodes
+      _services = source._services
+      _gaps = source._gaps
+      _drainedNodes = source._drainedNodes
+      _rebootingNodes = source._rebootingNodes
+      _incidents = source._incidents
+      _failedWork = source._failedWork
+      _outages = source._outages
+      _skippedStacks = source._skippedStacks
+      _forecast = source._forecast
+      _drainedServices = source._drainedServices
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBoolField(value: &self._healthy) }()
-      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.conditions) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.omitted) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.silences) }()
-      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.nodes) }()
-      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.services) }()
-      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.gaps) }()
-      case 8: try { try decoder.decodeRepeatedStringField(value: &self.drainedNodes) }()
-      case 9: try { try decoder.decodeRepeatedStringField(value: &self.rebootingNodes) }()
-      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.incidents) }()
-      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.failedWork) }()
-      case 12: try { try decoder.decodeRepeatedMessageField(value: &self.outages) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularBoolField(value: &_storage._healthy) }()
+        case 2: try { try decoder.decodeRepeatedMessageField(value: &_storage._conditions) }()
+        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._omitted) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._silences) }()
+        case 5: try { try decoder.decodeSingularUInt32Field(value: &_storage._nodes) }()
+        case 6: try { try decoder.decodeSingularUInt32Field(value: &_storage._services) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._gaps) }()
+        case 8: try { try decoder.decodeRepeatedStringField(value: &_storage._drainedNodes) }()
+        case 9: try { try decoder.decodeRepeatedStringField(value: &_storage._rebootingNodes) }()
+        case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._incidents) }()
+        case 11: try { try decoder.decodeRepeatedMessageField(value: &_storage._failedWork) }()
+        case 12: try { try decoder.decodeRepeatedMessageField(value: &_storage._outages) }()
+        case 13: try { try decoder.decodeRepeatedMessageField(value: &_storage._skippedStacks) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._forecast) }()
+        case 15: try { try decoder.decodeRepeatedStringField(value: &_storage._drainedServices) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._healthy {
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 1)
-    } }()
-    if !self.conditions.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.conditions, fieldNumber: 2)
-    }
-    if self.omitted != 0 {
-      try visitor.visitSingularUInt32Field(value: self.omitted, fieldNumber: 3)
-    }
-    if !self.silences.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.silences, fieldNumber: 4)
-    }
-    if self.nodes != 0 {
-      try visitor.visitSingularUInt32Field(value: self.nodes, fieldNumber: 5)
-    }
-    if self.services != 0 {
-      try visitor.visitSingularUInt32Field(value: self.services, fieldNumber: 6)
-    }
-    if !self.gaps.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.gaps, fieldNumber: 7)
-    }
-    if !self.drainedNodes.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.drainedNodes, fieldNumber: 8)
-    }
-    if !self.rebootingNodes.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.rebootingNodes, fieldNumber: 9)
-    }
-    if !self.incidents.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.incidents, fieldNumber: 10)
-    }
-    if !self.failedWork.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.failedWork, fieldNumber: 11)
-    }
-    if !self.outages.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.outages, fieldNumber: 12)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._healthy {
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._conditions.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._conditions, fieldNumber: 2)
+      }
+      if _storage._omitted != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._omitted, fieldNumber: 3)
+      }
+      if !_storage._silences.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._silences, fieldNumber: 4)
+      }
+      if _storage._nodes != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._nodes, fieldNumber: 5)
+      }
+      if _storage._services != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._services, fieldNumber: 6)
+      }
+      if !_storage._gaps.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._gaps, fieldNumber: 7)
+      }
+      if !_storage._drainedNodes.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._drainedNodes, fieldNumber: 8)
+      }
+      if !_storage._rebootingNodes.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._rebootingNodes, fieldNumber: 9)
+      }
+      if !_storage._incidents.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._incidents, fieldNumber: 10)
+      }
+      if !_storage._failedWork.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._failedWork, fieldNumber: 11)
+      }
+      if !_storage._outages.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._outages, fieldNumber: 12)
+      }
+      if !_storage._skippedStacks.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._skippedStacks, fieldNumber: 13)
+      }
+      try { if let v = _storage._forecast {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
+      if !_storage._drainedServices.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._drainedServices, fieldNumber: 15)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_GetStatusResponse, rhs: Warren_V1_GetStatusResponse) -> Bool {
-    if lhs._healthy != rhs._healthy {return false}
-    if lhs.conditions != rhs.conditions {return false}
-    if lhs.omitted != rhs.omitted {return false}
-    if lhs.silences != rhs.silences {return false}
-    if lhs.nodes != rhs.nodes {return false}
-    if lhs.services != rhs.services {return false}
-    if lhs.gaps != rhs.gaps {return false}
-    if lhs.drainedNodes != rhs.drainedNodes {return false}
-    if lhs.rebootingNodes != rhs.rebootingNodes {return false}
-    if lhs.incidents != rhs.incidents {return false}
-    if lhs.failedWork != rhs.failedWork {return false}
-    if lhs.outages != rhs.outages {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._healthy != rhs_storage._healthy {return false}
+        if _storage._conditions != rhs_storage._conditions {return false}
+        if _storage._omitted != rhs_storage._omitted {return false}
+        if _storage._silences != rhs_storage._silences {return false}
+        if _storage._nodes != rhs_storage._nodes {return false}
+        if _storage._services != rhs_storage._services {return false}
+        if _storage._gaps != rhs_storage._gaps {return false}
+        if _storage._drainedNodes != rhs_storage._drainedNodes {return false}
+        if _storage._rebootingNodes != rhs_storage._rebootingNodes {return false}
+        if _storage._incidents != rhs_storage._incidents {return false}
+        if _storage._failedWork != rhs_storage._failedWork {return false}
+        if _storage._outages != rhs_storage._outages {return false}
+        if _storage._skippedStacks != rhs_storage._skippedStacks {return false}
+        if _storage._forecast != rhs_storage._forecast {return false}
+        if _storage._drainedServices != rhs_storage._drainedServices {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

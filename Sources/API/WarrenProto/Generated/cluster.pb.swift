@@ -237,6 +237,11 @@ package nonisolated struct Warren_V1_Cluster: @unchecked Sendable {
   /// Clears the value of `disabledDashboard`. Subsequent reads from it will return its default value.
   package mutating func clearDisabledDashboard() {_uniqueStorage()._disabledDashboard = nil}
 
+  package var noAutomaticRebalance: Bool {
+    get {_storage._noAutomaticRebalance}
+    set {_uniqueStorage()._noAutomaticRebalance = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -903,7 +908,7 @@ nonisolated extension Warren_V1_Suffrage: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Cluster"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{3}data_recovery\0\u{2}\u{18}silences\0\u{1}contexts\0\u{2}c\u{1}ingress\0\u{3}host_claims\0\u{3}private_authority\0\u{1}dashboard\0\u{3}disabled_dashboard\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{3}data_recovery\0\u{2}\u{18}silences\0\u{1}contexts\0\u{2}c\u{1}ingress\0\u{3}host_claims\0\u{3}private_authority\0\u{1}dashboard\0\u{3}disabled_dashboard\0\u{3}no_automatic_rebalance\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -929,6 +934,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
     var _privateAuthority: Warren_V1_PrivateAuthority? = nil
     var _dashboard: Warren_V1_DashboardSettings? = nil
     var _disabledDashboard: Warren_V1_DashboardSettings? = nil
+    var _noAutomaticRebalance: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -962,6 +968,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       _privateAuthority = source._privateAuthority
       _dashboard = source._dashboard
       _disabledDashboard = source._disabledDashboard
+      _noAutomaticRebalance = source._noAutomaticRebalance
     }
   }
 
@@ -1003,6 +1010,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         case 142: try { try decoder.decodeSingularMessageField(value: &_storage._privateAuthority) }()
         case 143: try { try decoder.decodeSingularMessageField(value: &_storage._dashboard) }()
         case 144: try { try decoder.decodeSingularMessageField(value: &_storage._disabledDashboard) }()
+        case 145: try { try decoder.decodeSingularBoolField(value: &_storage._noAutomaticRebalance) }()
         default: break
         }
       }
@@ -1084,6 +1092,9 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._disabledDashboard {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 144)
       } }()
+      if _storage._noAutomaticRebalance != false {
+        try visitor.visitSingularBoolField(value: _storage._noAutomaticRebalance, fieldNumber: 145)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1116,6 +1127,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._privateAuthority != rhs_storage._privateAuthority {return false}
         if _storage._dashboard != rhs_storage._dashboard {return false}
         if _storage._disabledDashboard != rhs_storage._disabledDashboard {return false}
+        if _storage._noAutomaticRebalance != rhs_storage._noAutomaticRebalance {return false}
         return true
       }
       if !storagesAreEqual {return false}

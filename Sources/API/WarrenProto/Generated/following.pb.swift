@@ -8,7 +8,7 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
-/// Deploys from a git checkout on a node. All of this needs feature level 14.
+/// Deploys from a git checkout on a node. All of this needs feature level 14, or 15 where it says so.
 
 package import SwiftProtobuf
 
@@ -112,6 +112,30 @@ package nonisolated struct Warren_V1_StackSource: @unchecked Sendable {
     set {_uniqueStorage()._contentCommit = newValue}
   }
 
+  /// These need feature level 15.
+  package var digests: Dictionary<String,String> {
+    get {_storage._digests}
+    set {_uniqueStorage()._digests = newValue}
+  }
+
+  /// the names of those that were not set, and had no default
+  package var missingVariables: [String] {
+    get {_storage._missingVariables}
+    set {_uniqueStorage()._missingVariables = newValue}
+  }
+
+  /// the inputs that only builds read
+  package var buildInputs: [String] {
+    get {_storage._buildInputs}
+    set {_uniqueStorage()._buildInputs = newValue}
+  }
+
+  /// a followed one that a deploy by hand has taken the stack from
+  package var formerCheckout: String {
+    get {_storage._formerCheckout}
+    set {_uniqueStorage()._formerCheckout = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -147,6 +171,22 @@ package nonisolated struct Warren_V1_FollowFailure: Sendable {
   /// Clears the value of `since`. Subsequent reads from it will return its default value.
   package mutating func clearSince() {self._since = nil}
 
+  /// These need feature level 15.
+  package var beforeDeploy: Bool = false
+
+  /// its files could not be read, for which an env file outside git may be the cause
+  package var ofReading: Bool = false
+
+  /// of an outage: the last attempt
+  package var triedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_triedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_triedAt = newValue}
+  }
+  /// Returns true if `triedAt` has been explicitly set.
+  package var hasTriedAt: Bool {self._triedAt != nil}
+  /// Clears the value of `triedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearTriedAt() {self._triedAt = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum Kind: SwiftProtobuf.Enum, Swift.CaseIterable {
@@ -159,6 +199,12 @@ package nonisolated struct Warren_V1_FollowFailure: Sendable {
     case outage // = 3
     case filesGone // = 4
     case writable // = 5
+
+    /// These need feature level 15.
+    case waiting // = 6
+
+    /// with a stack that has not passed
+    case sharesFile // = 7
     case UNRECOGNIZED(Int)
 
     package init() {
@@ -173,6 +219,8 @@ package nonisolated struct Warren_V1_FollowFailure: Sendable {
       case 3: self = .outage
       case 4: self = .filesGone
       case 5: self = .writable
+      case 6: self = .waiting
+      case 7: self = .sharesFile
       default: self = .UNRECOGNIZED(rawValue)
       }
     }
@@ -185,6 +233,8 @@ package nonisolated struct Warren_V1_FollowFailure: Sendable {
       case .outage: return 3
       case .filesGone: return 4
       case .writable: return 5
+      case .waiting: return 6
+      case .sharesFile: return 7
       case .UNRECOGNIZED(let i): return i
       }
     }
@@ -197,6 +247,8 @@ package nonisolated struct Warren_V1_FollowFailure: Sendable {
       .outage,
       .filesGone,
       .writable,
+      .waiting,
+      .sharesFile,
     ]
 
   }
@@ -204,6 +256,7 @@ package nonisolated struct Warren_V1_FollowFailure: Sendable {
   package init() {}
 
   fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _triedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// A checkout that "stack follow" makes passes over.
@@ -253,6 +306,9 @@ package nonisolated struct Warren_V1_Follower: Sendable {
   package var rehearse: Bool = false
 
   package var wrapper: String = String()
+
+  /// by stack, in place of wrapper; needs feature level 15
+  package var stackWrappers: Dictionary<String,String> = [:]
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -367,6 +423,8 @@ package nonisolated struct Warren_V1_FollowCheckoutRequest: Sendable {
 
   package var wrapper: String = String()
 
+  package var stackWrappers: Dictionary<String,String> = [:]
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Change: Equatable, Sendable {
@@ -428,11 +486,22 @@ package nonisolated struct Warren_V1_FollowReport: Sendable {
     /// Clears the value of `failure`. Subsequent reads from it will return its default value.
     package mutating func clearFailure() {self._failure = nil}
 
+    /// In place of an outcome: the fields of feature level 15, for a source that has no digests yet.
+    package var baseline: Warren_V1_StackSource {
+      get {_baseline ?? Warren_V1_StackSource()}
+      set {_baseline = newValue}
+    }
+    /// Returns true if `baseline` has been explicitly set.
+    package var hasBaseline: Bool {self._baseline != nil}
+    /// Clears the value of `baseline`. Subsequent reads from it will return its default value.
+    package mutating func clearBaseline() {self._baseline = nil}
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
 
     fileprivate var _failure: Warren_V1_FollowFailure? = nil
+    fileprivate var _baseline: Warren_V1_StackSource? = nil
   }
 
   package init() {}
@@ -444,7 +513,7 @@ fileprivate nonisolated let _protobuf_package = "warren.v1"
 
 nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackSource"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}checkout\0\u{1}directory\0\u{3}compose_files\0\u{3}env_files\0\u{1}profiles\0\u{3}ignore_unsupported\0\u{1}inputs\0\u{1}variables\0\u{1}commit\0\u{1}unfinished\0\u{3}rolled_back\0\u{1}failure\0\u{3}content_commit\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}checkout\0\u{1}directory\0\u{3}compose_files\0\u{3}env_files\0\u{1}profiles\0\u{3}ignore_unsupported\0\u{1}inputs\0\u{1}variables\0\u{1}commit\0\u{1}unfinished\0\u{3}rolled_back\0\u{1}failure\0\u{3}content_commit\0\u{1}digests\0\u{3}missing_variables\0\u{3}build_inputs\0\u{3}former_checkout\0")
 
   fileprivate class _StorageClass {
     var _nodeID: String = String()
@@ -461,6 +530,10 @@ nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobu
     var _rolledBack: Bool = false
     var _failure: Warren_V1_FollowFailure? = nil
     var _contentCommit: String = String()
+    var _digests: Dictionary<String,String> = [:]
+    var _missingVariables: [String] = []
+    var _buildInputs: [String] = []
+    var _formerCheckout: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -485,6 +558,10 @@ nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobu
       _rolledBack = source._rolledBack
       _failure = source._failure
       _contentCommit = source._contentCommit
+      _digests = source._digests
+      _missingVariables = source._missingVariables
+      _buildInputs = source._buildInputs
+      _formerCheckout = source._formerCheckout
     }
   }
 
@@ -517,6 +594,10 @@ nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobu
         case 12: try { try decoder.decodeSingularBoolField(value: &_storage._rolledBack) }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
         case 14: try { try decoder.decodeSingularStringField(value: &_storage._contentCommit) }()
+        case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._digests) }()
+        case 16: try { try decoder.decodeRepeatedStringField(value: &_storage._missingVariables) }()
+        case 17: try { try decoder.decodeRepeatedStringField(value: &_storage._buildInputs) }()
+        case 18: try { try decoder.decodeSingularStringField(value: &_storage._formerCheckout) }()
         default: break
         }
       }
@@ -571,6 +652,18 @@ nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._contentCommit.isEmpty {
         try visitor.visitSingularStringField(value: _storage._contentCommit, fieldNumber: 14)
       }
+      if !_storage._digests.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._digests, fieldNumber: 15)
+      }
+      if !_storage._missingVariables.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._missingVariables, fieldNumber: 16)
+      }
+      if !_storage._buildInputs.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._buildInputs, fieldNumber: 17)
+      }
+      if !_storage._formerCheckout.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._formerCheckout, fieldNumber: 18)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -594,6 +687,10 @@ nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobu
         if _storage._rolledBack != rhs_storage._rolledBack {return false}
         if _storage._failure != rhs_storage._failure {return false}
         if _storage._contentCommit != rhs_storage._contentCommit {return false}
+        if _storage._digests != rhs_storage._digests {return false}
+        if _storage._missingVariables != rhs_storage._missingVariables {return false}
+        if _storage._buildInputs != rhs_storage._buildInputs {return false}
+        if _storage._formerCheckout != rhs_storage._formerCheckout {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -605,7 +702,7 @@ nonisolated extension Warren_V1_StackSource: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_FollowFailure: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".FollowFailure"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}commit\0\u{1}subject\0\u{1}reason\0\u{1}inputs\0\u{1}since\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}commit\0\u{1}subject\0\u{1}reason\0\u{1}inputs\0\u{1}since\0\u{3}before_deploy\0\u{3}of_reading\0\u{3}tried_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -619,6 +716,9 @@ nonisolated extension Warren_V1_FollowFailure: SwiftProtobuf.Message, SwiftProto
       case 4: try { try decoder.decodeSingularStringField(value: &self.reason) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.inputs) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.beforeDeploy) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.ofReading) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._triedAt) }()
       default: break
       }
     }
@@ -647,6 +747,15 @@ nonisolated extension Warren_V1_FollowFailure: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._since {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     } }()
+    if self.beforeDeploy != false {
+      try visitor.visitSingularBoolField(value: self.beforeDeploy, fieldNumber: 7)
+    }
+    if self.ofReading != false {
+      try visitor.visitSingularBoolField(value: self.ofReading, fieldNumber: 8)
+    }
+    try { if let v = self._triedAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -657,18 +766,21 @@ nonisolated extension Warren_V1_FollowFailure: SwiftProtobuf.Message, SwiftProto
     if lhs.reason != rhs.reason {return false}
     if lhs.inputs != rhs.inputs {return false}
     if lhs._since != rhs._since {return false}
+    if lhs.beforeDeploy != rhs.beforeDeploy {return false}
+    if lhs.ofReading != rhs.ofReading {return false}
+    if lhs._triedAt != rhs._triedAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
 nonisolated extension Warren_V1_FollowFailure.Kind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0KIND_UNSPECIFIED\0\u{1}KIND_FAILED\0\u{1}KIND_NOT_REHEARSED\0\u{1}KIND_OUTAGE\0\u{1}KIND_FILES_GONE\0\u{1}KIND_WRITABLE\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0KIND_UNSPECIFIED\0\u{1}KIND_FAILED\0\u{1}KIND_NOT_REHEARSED\0\u{1}KIND_OUTAGE\0\u{1}KIND_FILES_GONE\0\u{1}KIND_WRITABLE\0\u{1}KIND_WAITING\0\u{1}KIND_SHARES_FILE\0")
 }
 
 nonisolated extension Warren_V1_Follower: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Follower"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}checkout\0\u{1}interval\0\u{3}last_pass_at\0\u{1}problem\0\u{3}fetch_failed\0\u{3}problem_since\0\u{1}rehearse\0\u{1}wrapper\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}checkout\0\u{1}interval\0\u{3}last_pass_at\0\u{1}problem\0\u{3}fetch_failed\0\u{3}problem_since\0\u{1}rehearse\0\u{1}wrapper\0\u{3}stack_wrappers\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -684,6 +796,7 @@ nonisolated extension Warren_V1_Follower: SwiftProtobuf.Message, SwiftProtobuf._
       case 6: try { try decoder.decodeSingularMessageField(value: &self._problemSince) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.rehearse) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.wrapper) }()
+      case 9: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.stackWrappers) }()
       default: break
       }
     }
@@ -718,6 +831,9 @@ nonisolated extension Warren_V1_Follower: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.wrapper.isEmpty {
       try visitor.visitSingularStringField(value: self.wrapper, fieldNumber: 8)
     }
+    if !self.stackWrappers.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.stackWrappers, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -730,6 +846,7 @@ nonisolated extension Warren_V1_Follower: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._problemSince != rhs._problemSince {return false}
     if lhs.rehearse != rhs.rehearse {return false}
     if lhs.wrapper != rhs.wrapper {return false}
+    if lhs.stackWrappers != rhs.stackWrappers {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -861,7 +978,7 @@ nonisolated extension Warren_V1_StackSummary: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_FollowCheckoutRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".FollowCheckoutRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}checkout\0\u{1}enable\0\u{1}disable\0\u{1}report\0\u{1}rehearse\0\u{1}wrapper\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}checkout\0\u{1}enable\0\u{1}disable\0\u{1}report\0\u{1}rehearse\0\u{1}wrapper\0\u{3}stack_wrappers\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -907,6 +1024,7 @@ nonisolated extension Warren_V1_FollowCheckoutRequest: SwiftProtobuf.Message, Sw
       }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.rehearse) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.wrapper) }()
+      case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.stackWrappers) }()
       default: break
       }
     }
@@ -944,6 +1062,9 @@ nonisolated extension Warren_V1_FollowCheckoutRequest: SwiftProtobuf.Message, Sw
     if !self.wrapper.isEmpty {
       try visitor.visitSingularStringField(value: self.wrapper, fieldNumber: 7)
     }
+    if !self.stackWrappers.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.stackWrappers, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -953,6 +1074,7 @@ nonisolated extension Warren_V1_FollowCheckoutRequest: SwiftProtobuf.Message, Sw
     if lhs.change != rhs.change {return false}
     if lhs.rehearse != rhs.rehearse {return false}
     if lhs.wrapper != rhs.wrapper {return false}
+    if lhs.stackWrappers != rhs.stackWrappers {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1019,7 +1141,7 @@ nonisolated extension Warren_V1_FollowReport: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_FollowReport.Result: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = Warren_V1_FollowReport.protoMessageName + ".Result"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}from\0\u{1}commit\0\u{1}failure\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}from\0\u{1}commit\0\u{1}failure\0\u{1}baseline\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1031,6 +1153,7 @@ nonisolated extension Warren_V1_FollowReport.Result: SwiftProtobuf.Message, Swif
       case 2: try { try decoder.decodeSingularStringField(value: &self.from) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.commit) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._failure) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._baseline) }()
       default: break
       }
     }
@@ -1053,6 +1176,9 @@ nonisolated extension Warren_V1_FollowReport.Result: SwiftProtobuf.Message, Swif
     try { if let v = self._failure {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    try { if let v = self._baseline {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1061,6 +1187,7 @@ nonisolated extension Warren_V1_FollowReport.Result: SwiftProtobuf.Message, Swif
     if lhs.from != rhs.from {return false}
     if lhs.commit != rhs.commit {return false}
     if lhs._failure != rhs._failure {return false}
+    if lhs._baseline != rhs._baseline {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

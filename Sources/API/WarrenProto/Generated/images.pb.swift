@@ -171,6 +171,9 @@ package nonisolated struct Warren_V1_Image: Sendable {
 
   package var platform: String = String()
 
+  /// it was sent to the node in case another is lost, and goes when nothing needs it
+  package var spare: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -226,6 +229,9 @@ package nonisolated struct Warren_V1_ImageRecord: Sendable {
 
   /// its tag has moved on, so its reference is NAME:TAG@DIGEST
   package var replaced: Bool = false
+
+  /// their digests; needs feature level 15
+  package var layers: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -335,35 +341,47 @@ package nonisolated struct Warren_V1_PullImageRequest: Sendable {
   package init() {}
 }
 
-package nonisolated struct Warren_V1_PullImageProgress: Sendable {
+package nonisolated struct Warren_V1_PullImageProgress: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var message: String = String()
+  package var message: String {
+    get {_storage._message}
+    set {_uniqueStorage()._message = newValue}
+  }
 
-  package var doneBytes: Int64 = 0
+  package var doneBytes: Int64 {
+    get {_storage._doneBytes}
+    set {_uniqueStorage()._doneBytes = newValue}
+  }
 
-  package var totalBytes: Int64 = 0
+  package var totalBytes: Int64 {
+    get {_storage._totalBytes}
+    set {_uniqueStorage()._totalBytes = newValue}
+  }
 
   /// last
   package var image: Warren_V1_Image {
-    get {_image ?? Warren_V1_Image()}
-    set {_image = newValue}
+    get {_storage._image ?? Warren_V1_Image()}
+    set {_uniqueStorage()._image = newValue}
   }
   /// Returns true if `image` has been explicitly set.
-  package var hasImage: Bool {self._image != nil}
+  package var hasImage: Bool {_storage._image != nil}
   /// Clears the value of `image`. Subsequent reads from it will return its default value.
-  package mutating func clearImage() {self._image = nil}
+  package mutating func clearImage() {_uniqueStorage()._image = nil}
 
   /// the pull waits, and asks the registry again; message says why
-  package var isRetry: Bool = false
+  package var isRetry: Bool {
+    get {_storage._isRetry}
+    set {_uniqueStorage()._isRetry = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _image: Warren_V1_Image? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_ListImagesRequest: Sendable {
@@ -447,6 +465,9 @@ package nonisolated struct Warren_V1_ShareImageRequest: Sendable {
 
   /// of another image that the node has under this name from an archive
   package var ownDigest: String = String()
+
+  /// the registry cannot be reached, so a pulled copy is meant; needs feature level 15
+  package var pulled: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -570,7 +591,7 @@ nonisolated extension Warren_V1_ImageFetch: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Image"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}digest\0\u{3}size_bytes\0\u{3}created_at\0\u{3}node_id\0\u{3}in_use\0\u{3}recorded_at\0\u{3}is_local\0\u{1}defaults\0\u{1}platform\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}digest\0\u{3}size_bytes\0\u{3}created_at\0\u{3}node_id\0\u{3}in_use\0\u{3}recorded_at\0\u{3}is_local\0\u{1}defaults\0\u{1}platform\0\u{1}spare\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -588,6 +609,7 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 8: try { try decoder.decodeSingularBoolField(value: &self.isLocal) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._defaults) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.platform) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.spare) }()
       default: break
       }
     }
@@ -628,6 +650,9 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.platform.isEmpty {
       try visitor.visitSingularStringField(value: self.platform, fieldNumber: 10)
     }
+    if self.spare != false {
+      try visitor.visitSingularBoolField(value: self.spare, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -642,6 +667,7 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.isLocal != rhs.isLocal {return false}
     if lhs._defaults != rhs._defaults {return false}
     if lhs.platform != rhs.platform {return false}
+    if lhs.spare != rhs.spare {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -649,7 +675,7 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ImageRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}meta\0\u{1}digests\0\u{3}archive_bytes\0\u{3}node_ids\0\u{3}last_user\0\u{3}unused_since\0\u{1}origin\0\u{3}origin_digest\0\u{1}replaced\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}meta\0\u{1}digests\0\u{3}archive_bytes\0\u{3}node_ids\0\u{3}last_user\0\u{3}unused_since\0\u{1}origin\0\u{3}origin_digest\0\u{1}replaced\0\u{1}layers\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -667,6 +693,7 @@ nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobu
       case 8: try { try decoder.decodeSingularEnumField(value: &self.origin) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.originDigest) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.replaced) }()
+      case 11: try { try decoder.decodeRepeatedStringField(value: &self.layers) }()
       default: break
       }
     }
@@ -707,6 +734,9 @@ nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobu
     if self.replaced != false {
       try visitor.visitSingularBoolField(value: self.replaced, fieldNumber: 10)
     }
+    if !self.layers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.layers, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -721,6 +751,7 @@ nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobu
     if lhs.origin != rhs.origin {return false}
     if lhs.originDigest != rhs.originDigest {return false}
     if lhs.replaced != rhs.replaced {return false}
+    if lhs.layers != rhs.layers {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -954,51 +985,95 @@ nonisolated extension Warren_V1_PullImageProgress: SwiftProtobuf.Message, SwiftP
   package static let protoMessageName: String = _protobuf_package + ".PullImageProgress"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}message\0\u{3}done_bytes\0\u{3}total_bytes\0\u{1}image\0\u{3}is_retry\0")
 
+  fileprivate class _StorageClass {
+    var _message: String = String()
+    var _doneBytes: Int64 = 0
+    var _totalBytes: Int64 = 0
+    var _image: Warren_V1_Image? = nil
+    var _isRetry: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _message = source._message
+      _doneBytes = source._doneBytes
+      _totalBytes = source._totalBytes
+      _image = source._image
+      _isRetry = source._isRetry
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.message) }()
-      case 2: try { try decoder.decodeSingularInt64Field(value: &self.doneBytes) }()
-      case 3: try { try decoder.decodeSingularInt64Field(value: &self.totalBytes) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._image) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.isRetry) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._message) }()
+        case 2: try { try decoder.decodeSingularInt64Field(value: &_storage._doneBytes) }()
+        case 3: try { try decoder.decodeSingularInt64Field(value: &_storage._totalBytes) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._image) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._isRetry) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.message.isEmpty {
-      try visitor.visitSingularStringField(value: self.message, fieldNumber: 1)
-    }
-    if self.doneBytes != 0 {
-      try visitor.visitSingularInt64Field(value: self.doneBytes, fieldNumber: 2)
-    }
-    if self.totalBytes != 0 {
-      try visitor.visitSingularInt64Field(value: self.totalBytes, fieldNumber: 3)
-    }
-    try { if let v = self._image {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    if self.isRetry != false {
-      try visitor.visitSingularBoolField(value: self.isRetry, fieldNumber: 5)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._message.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._message, fieldNumber: 1)
+      }
+      if _storage._doneBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._doneBytes, fieldNumber: 2)
+      }
+      if _storage._totalBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._totalBytes, fieldNumber: 3)
+      }
+      try { if let v = _storage._image {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if _storage._isRetry != false {
+        try visitor.visitSingularBoolField(value: _storage._isRetry, fieldNumber: 5)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_PullImageProgress, rhs: Warren_V1_PullImageProgress) -> Bool {
-    if lhs.message != rhs.message {return false}
-    if lhs.doneBytes != rhs.doneBytes {return false}
-    if lhs.totalBytes != rhs.totalBytes {return false}
-    if lhs._image != rhs._image {return false}
-    if lhs.isRetry != rhs.isRetry {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._message != rhs_storage._message {return false}
+        if _storage._doneBytes != rhs_storage._doneBytes {return false}
+        if _storage._totalBytes != rhs_storage._totalBytes {return false}
+        if _storage._image != rhs_storage._image {return false}
+        if _storage._isRetry != rhs_storage._isRetry {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1161,7 +1236,7 @@ nonisolated extension Warren_V1_PruneImagesResponse: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_ShareImageRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ShareImageRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{3}node_id\0\u{1}digest\0\u{3}own_digest\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{3}node_id\0\u{1}digest\0\u{3}own_digest\0\u{1}pulled\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1173,6 +1248,7 @@ nonisolated extension Warren_V1_ShareImageRequest: SwiftProtobuf.Message, SwiftP
       case 2: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.digest) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.ownDigest) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.pulled) }()
       default: break
       }
     }
@@ -1191,6 +1267,9 @@ nonisolated extension Warren_V1_ShareImageRequest: SwiftProtobuf.Message, SwiftP
     if !self.ownDigest.isEmpty {
       try visitor.visitSingularStringField(value: self.ownDigest, fieldNumber: 4)
     }
+    if self.pulled != false {
+      try visitor.visitSingularBoolField(value: self.pulled, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1199,6 +1278,7 @@ nonisolated extension Warren_V1_ShareImageRequest: SwiftProtobuf.Message, SwiftP
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.digest != rhs.digest {return false}
     if lhs.ownDigest != rhs.ownDigest {return false}
+    if lhs.pulled != rhs.pulled {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

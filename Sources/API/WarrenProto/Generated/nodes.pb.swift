@@ -158,6 +158,9 @@ package nonisolated enum Warren_V1_DiskFaultState: SwiftProtobuf.Enum, Swift.Cas
 
   /// its file system does not answer
   case silent // = 4
+
+  /// it has finished no write for a minute
+  case stalled // = 5
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -171,6 +174,7 @@ package nonisolated enum Warren_V1_DiskFaultState: SwiftProtobuf.Enum, Swift.Cas
     case 2: self = .low
     case 3: self = .full
     case 4: self = .silent
+    case 5: self = .stalled
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -182,6 +186,7 @@ package nonisolated enum Warren_V1_DiskFaultState: SwiftProtobuf.Enum, Swift.Cas
     case .low: return 2
     case .full: return 3
     case .silent: return 4
+    case .stalled: return 5
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -193,6 +198,7 @@ package nonisolated enum Warren_V1_DiskFaultState: SwiftProtobuf.Enum, Swift.Cas
     .low,
     .full,
     .silent,
+    .stalled,
   ]
 
 }
@@ -542,6 +548,31 @@ package nonisolated struct Warren_V1_Node: @unchecked Sendable {
     set {_uniqueStorage()._followers = newValue}
   }
 
+  /// Set in answers: what its tasks have reserved. Never stored.
+  package var reserved: Warren_V1_Resources {
+    get {_storage._reserved ?? Warren_V1_Resources()}
+    set {_uniqueStorage()._reserved = newValue}
+  }
+  /// Returns true if `reserved` has been explicitly set.
+  package var hasReserved: Bool {_storage._reserved != nil}
+  /// Clears the value of `reserved`. Subsequent reads from it will return its default value.
+  package mutating func clearReserved() {_uniqueStorage()._reserved = nil}
+
+  /// When it last came back from a loss or a reboot, and how often it had come back within an hour of each return before.
+  package var returnedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._returnedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._returnedAt = newValue}
+  }
+  /// Returns true if `returnedAt` has been explicitly set.
+  package var hasReturnedAt: Bool {_storage._returnedAt != nil}
+  /// Clears the value of `returnedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearReturnedAt() {_uniqueStorage()._returnedAt = nil}
+
+  package var flaps: UInt32 {
+    get {_storage._flaps}
+    set {_uniqueStorage()._flaps = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -654,6 +685,26 @@ package nonisolated struct Warren_V1_NodeDescription: @unchecked Sendable {
   package var hasOutage: Bool {_storage._outage != nil}
   /// Clears the value of `outage`. Subsequent reads from it will return its default value.
   package mutating func clearOutage() {_uniqueStorage()._outage = nil}
+
+  /// of its daemon; it grows with each start. Absent below feature level 15
+  package var startedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._startedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._startedAt = newValue}
+  }
+  /// Returns true if `startedAt` has been explicitly set.
+  package var hasStartedAt: Bool {_storage._startedAt != nil}
+  /// Clears the value of `startedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearStartedAt() {_uniqueStorage()._startedAt = nil}
+
+  /// no daemon ran on the node from then until started_at
+  package var absentSince: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._absentSince ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._absentSince = newValue}
+  }
+  /// Returns true if `absentSince` has been explicitly set.
+  package var hasAbsentSince: Bool {_storage._absentSince != nil}
+  /// Clears the value of `absentSince`. Subsequent reads from it will return its default value.
+  package mutating func clearAbsentSince() {_uniqueStorage()._absentSince = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -851,6 +902,9 @@ package nonisolated struct Warren_V1_NodeFaults: Sendable {
 
   /// the stacks whose takeover from Docker has begun and not ended
   package var unfinishedTakeovers: [String] = []
+
+  /// a command is at work on them
+  package var takeoverRunning: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1319,7 +1373,7 @@ nonisolated extension Warren_V1_PortUse: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension Warren_V1_DiskFaultState: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0DISK_FAULT_STATE_UNSPECIFIED\0\u{1}DISK_FAULT_STATE_FILLING\0\u{1}DISK_FAULT_STATE_LOW\0\u{1}DISK_FAULT_STATE_FULL\0\u{1}DISK_FAULT_STATE_SILENT\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0DISK_FAULT_STATE_UNSPECIFIED\0\u{1}DISK_FAULT_STATE_FILLING\0\u{1}DISK_FAULT_STATE_LOW\0\u{1}DISK_FAULT_STATE_FULL\0\u{1}DISK_FAULT_STATE_SILENT\0\u{1}DISK_FAULT_STATE_STALLED\0")
 }
 
 nonisolated extension Warren_V1_DiskItemKind: SwiftProtobuf._ProtoNameProviding {
@@ -1332,7 +1386,7 @@ nonisolated extension Warren_V1_AddressState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Node"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{3}image_support\0\u{3}reboot_deadline\0\u{3}down_at\0\u{1}followers\0\u{2}\u{7}faults\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{3}image_support\0\u{3}reboot_deadline\0\u{3}down_at\0\u{1}followers\0\u{1}reserved\0\u{3}returned_at\0\u{1}flaps\0\u{2}\u{4}faults\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1366,6 +1420,9 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _rebootDeadline: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _downAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _followers: [Warren_V1_Follower] = []
+    var _reserved: Warren_V1_Resources? = nil
+    var _returnedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _flaps: UInt32 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1407,6 +1464,9 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _rebootDeadline = source._rebootDeadline
       _downAt = source._downAt
       _followers = source._followers
+      _reserved = source._reserved
+      _returnedAt = source._returnedAt
+      _flaps = source._flaps
     }
   }
 
@@ -1455,6 +1515,9 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 31: try { try decoder.decodeSingularMessageField(value: &_storage._rebootDeadline) }()
         case 32: try { try decoder.decodeSingularMessageField(value: &_storage._downAt) }()
         case 33: try { try decoder.decodeRepeatedMessageField(value: &_storage._followers) }()
+        case 34: try { try decoder.decodeSingularMessageField(value: &_storage._reserved) }()
+        case 35: try { try decoder.decodeSingularMessageField(value: &_storage._returnedAt) }()
+        case 36: try { try decoder.decodeSingularUInt32Field(value: &_storage._flaps) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._faults) }()
         default: break
         }
@@ -1558,6 +1621,15 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._followers.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._followers, fieldNumber: 33)
       }
+      try { if let v = _storage._reserved {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 34)
+      } }()
+      try { if let v = _storage._returnedAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 35)
+      } }()
+      if _storage._flaps != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._flaps, fieldNumber: 36)
+      }
       try { if let v = _storage._faults {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
@@ -1601,6 +1673,9 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._rebootDeadline != rhs_storage._rebootDeadline {return false}
         if _storage._downAt != rhs_storage._downAt {return false}
         if _storage._followers != rhs_storage._followers {return false}
+        if _storage._reserved != rhs_storage._reserved {return false}
+        if _storage._returnedAt != rhs_storage._returnedAt {return false}
+        if _storage._flaps != rhs_storage._flaps {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1612,7 +1687,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeDescription"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hostname\0\u{1}os\0\u{1}architecture\0\u{1}resources\0\u{3}runtime_version\0\u{3}warren_version\0\u{1}kernel\0\u{3}feature_level\0\u{1}underlay\0\u{3}own_ports\0\u{3}data_directory\0\u{1}devices\0\u{3}boot_id\0\u{1}outage\0\u{4}R\u{2}floating_address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hostname\0\u{1}os\0\u{1}architecture\0\u{1}resources\0\u{3}runtime_version\0\u{3}warren_version\0\u{1}kernel\0\u{3}feature_level\0\u{1}underlay\0\u{3}own_ports\0\u{3}data_directory\0\u{1}devices\0\u{3}boot_id\0\u{1}outage\0\u{3}started_at\0\u{3}absent_since\0\u{4}P\u{2}floating_address\0")
 
   fileprivate class _StorageClass {
     var _hostname: String = String()
@@ -1630,6 +1705,8 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
     var _devices: Warren_V1_NodeDevices? = nil
     var _bootID: String = String()
     var _outage: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _startedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _absentSince: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1655,6 +1732,8 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
       _devices = source._devices
       _bootID = source._bootID
       _outage = source._outage
+      _startedAt = source._startedAt
+      _absentSince = source._absentSince
     }
   }
 
@@ -1687,6 +1766,8 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._devices) }()
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._bootID) }()
         case 14: try { try decoder.decodeSingularMessageField(value: &_storage._outage) }()
+        case 15: try { try decoder.decodeSingularMessageField(value: &_storage._startedAt) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._absentSince) }()
         case 160: try { try decoder.decodeSingularMessageField(value: &_storage._floatingAddress) }()
         default: break
         }
@@ -1742,6 +1823,12 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
       try { if let v = _storage._outage {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
       } }()
+      try { if let v = _storage._startedAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      } }()
+      try { if let v = _storage._absentSince {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
       try { if let v = _storage._floatingAddress {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
       } }()
@@ -1769,6 +1856,8 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
         if _storage._devices != rhs_storage._devices {return false}
         if _storage._bootID != rhs_storage._bootID {return false}
         if _storage._outage != rhs_storage._outage {return false}
+        if _storage._startedAt != rhs_storage._startedAt {return false}
+        if _storage._absentSince != rhs_storage._absentSince {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2052,7 +2141,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeFaults"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0\u{3}disk_full\0\u{3}lacks_inodes\0\u{3}largest_items\0\u{3}days_until_full\0\u{3}dashboard_problem\0\u{1}disks\0\u{4}\u{2}failed_helpers\0\u{3}unfinished_takeovers\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0\u{3}disk_full\0\u{3}lacks_inodes\0\u{3}largest_items\0\u{3}days_until_full\0\u{3}dashboard_problem\0\u{1}disks\0\u{4}\u{2}failed_helpers\0\u{3}unfinished_takeovers\0\u{3}takeover_running\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2074,6 +2163,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
       case 12: try { try decoder.decodeRepeatedMessageField(value: &self.disks) }()
       case 14: try { try decoder.decodeRepeatedStringField(value: &self.failedHelpers) }()
       case 15: try { try decoder.decodeRepeatedStringField(value: &self.unfinishedTakeovers) }()
+      case 16: try { try decoder.decodeSingularBoolField(value: &self.takeoverRunning) }()
       default: break
       }
     }
@@ -2126,6 +2216,9 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if !self.unfinishedTakeovers.isEmpty {
       try visitor.visitRepeatedStringField(value: self.unfinishedTakeovers, fieldNumber: 15)
     }
+    if self.takeoverRunning != false {
+      try visitor.visitSingularBoolField(value: self.takeoverRunning, fieldNumber: 16)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2144,6 +2237,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.disks != rhs.disks {return false}
     if lhs.failedHelpers != rhs.failedHelpers {return false}
     if lhs.unfinishedTakeovers != rhs.unfinishedTakeovers {return false}
+    if lhs.takeoverRunning != rhs.takeoverRunning {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

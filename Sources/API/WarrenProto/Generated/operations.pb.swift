@@ -485,6 +485,9 @@ package nonisolated struct Warren_V1_Failover: Sendable {
   /// they have not been copied yet, and start empty
   package var emptyVolumes: [String] = []
 
+  /// the primary made the copy after its last write, as it shut down
+  package var lossless: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1364,7 +1367,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Failover"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}data_time\0\u{1}automatic\0\u{3}empty_volumes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}data_time\0\u{1}automatic\0\u{3}empty_volumes\0\u{1}lossless\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1377,6 +1380,7 @@ nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._
       case 3: try { try decoder.decodeSingularMessageField(value: &self._dataTime) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.automatic) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.emptyVolumes) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.lossless) }()
       default: break
       }
     }
@@ -1402,6 +1406,9 @@ nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.emptyVolumes.isEmpty {
       try visitor.visitRepeatedStringField(value: self.emptyVolumes, fieldNumber: 5)
     }
+    if self.lossless != false {
+      try visitor.visitSingularBoolField(value: self.lossless, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1411,6 +1418,7 @@ nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._dataTime != rhs._dataTime {return false}
     if lhs.automatic != rhs.automatic {return false}
     if lhs.emptyVolumes != rhs.emptyVolumes {return false}
+    if lhs.lossless != rhs.lossless {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

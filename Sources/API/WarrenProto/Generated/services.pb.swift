@@ -276,6 +276,12 @@ package nonisolated struct Warren_V1_Service: @unchecked Sendable {
   /// Clears the value of `state`. Subsequent reads from it will return its default value.
   package mutating func clearState() {_uniqueStorage()._state = nil}
 
+  /// A node that has its pulled image and none of its tasks. Needs feature level 15.
+  package var spareImageNodeID: String {
+    get {_storage._spareImageNodeID}
+    set {_uniqueStorage()._spareImageNodeID = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -590,6 +596,12 @@ package nonisolated struct Warren_V1_Rollout: @unchecked Sendable {
   package var rebalance: Bool {
     get {_storage._rebalance}
     set {_uniqueStorage()._rebalance = newValue}
+  }
+
+  /// the leader began this rebalance; a failure ends it
+  package var automatic: Bool {
+    get {_storage._automatic}
+    set {_uniqueStorage()._automatic = newValue}
   }
 
   /// for how long a new task may be unready, if its checks allow less
@@ -935,9 +947,21 @@ package nonisolated struct Warren_V1_RebalanceRequest: Sendable {
   /// Also move the only task of a service that keeps its container's files. Those files are lost.
   package var singleReplicas: Bool = false
 
+  /// Moves nothing, but sets whether replicas spread again after a node has returned. Needs feature level 15.
+  package var automatic: Bool {
+    get {_automatic ?? false}
+    set {_automatic = newValue}
+  }
+  /// Returns true if `automatic` has been explicitly set.
+  package var hasAutomatic: Bool {self._automatic != nil}
+  /// Clears the value of `automatic`. Subsequent reads from it will return its default value.
+  package mutating func clearAutomatic() {self._automatic = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _automatic: Bool? = nil
 }
 
 package nonisolated struct Warren_V1_RebalanceResponse: Sendable {
@@ -952,6 +976,9 @@ package nonisolated struct Warren_V1_RebalanceResponse: Sendable {
 
   /// the further moves that single_replicas would make
   package var heldBack: [Warren_V1_TaskMove] = []
+
+  /// the setting
+  package var automatic: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1149,7 +1176,7 @@ nonisolated extension Warren_V1_RolloutState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Service"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0\u{3}image_check\0\u{1}state\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0\u{3}image_check\0\u{1}state\0\u{3}spare_image_node_id\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1173,6 +1200,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
     var _portNodeID: String = String()
     var _imageCheck: Warren_V1_ImageCheck? = nil
     var _state: Warren_V1_ServiceState? = nil
+    var _spareImageNodeID: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1204,6 +1232,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       _portNodeID = source._portNodeID
       _imageCheck = source._imageCheck
       _state = source._state
+      _spareImageNodeID = source._spareImageNodeID
     }
   }
 
@@ -1243,6 +1272,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         case 19: try { try decoder.decodeSingularStringField(value: &_storage._portNodeID) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._imageCheck) }()
         case 21: try { try decoder.decodeSingularMessageField(value: &_storage._state) }()
+        case 22: try { try decoder.decodeSingularStringField(value: &_storage._spareImageNodeID) }()
         default: break
         }
       }
@@ -1318,6 +1348,9 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._state {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
       } }()
+      if !_storage._spareImageNodeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._spareImageNodeID, fieldNumber: 22)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1348,6 +1381,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._portNodeID != rhs_storage._portNodeID {return false}
         if _storage._imageCheck != rhs_storage._imageCheck {return false}
         if _storage._state != rhs_storage._state {return false}
+        if _storage._spareImageNodeID != rhs_storage._spareImageNodeID {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1570,7 +1604,7 @@ nonisolated extension Warren_V1_ServiceRevision: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Rollout"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}state\0\u{3}from_revision\0\u{3}to_revision\0\u{3}started_at\0\u{3}ended_at\0\u{1}message\0\u{1}failures\0\u{3}failed_tasks\0\u{3}last_lines\0\u{1}strategy\0\u{1}keep\0\u{3}canary_weights\0\u{1}promotions\0\u{3}promoted_at\0\u{3}paused_by_failure\0\u{1}rebalance\0\u{4}\u{17}rolled_back_by_failure\0\u{2}\u{a}patience\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}state\0\u{3}from_revision\0\u{3}to_revision\0\u{3}started_at\0\u{3}ended_at\0\u{1}message\0\u{1}failures\0\u{3}failed_tasks\0\u{3}last_lines\0\u{1}strategy\0\u{1}keep\0\u{3}canary_weights\0\u{1}promotions\0\u{3}promoted_at\0\u{3}paused_by_failure\0\u{1}rebalance\0\u{1}automatic\0\u{4}\u{16}rolled_back_by_failure\0\u{2}\u{a}patience\0")
 
   fileprivate class _StorageClass {
     var _kind: Warren_V1_RolloutKind = .unspecified
@@ -1591,6 +1625,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
     var _pausedByFailure: Bool = false
     var _rolledBackByFailure: Bool = false
     var _rebalance: Bool = false
+    var _automatic: Bool = false
     var _patience: SwiftProtobuf.Google_Protobuf_Duration? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -1620,6 +1655,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
       _pausedByFailure = source._pausedByFailure
       _rolledBackByFailure = source._rolledBackByFailure
       _rebalance = source._rebalance
+      _automatic = source._automatic
       _patience = source._patience
     }
   }
@@ -1656,6 +1692,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._promotedAt) }()
         case 16: try { try decoder.decodeSingularBoolField(value: &_storage._pausedByFailure) }()
         case 17: try { try decoder.decodeSingularBoolField(value: &_storage._rebalance) }()
+        case 18: try { try decoder.decodeSingularBoolField(value: &_storage._automatic) }()
         case 40: try { try decoder.decodeSingularBoolField(value: &_storage._rolledBackByFailure) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._patience) }()
         default: break
@@ -1721,6 +1758,9 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._rebalance != false {
         try visitor.visitSingularBoolField(value: _storage._rebalance, fieldNumber: 17)
       }
+      if _storage._automatic != false {
+        try visitor.visitSingularBoolField(value: _storage._automatic, fieldNumber: 18)
+      }
       if _storage._rolledBackByFailure != false {
         try visitor.visitSingularBoolField(value: _storage._rolledBackByFailure, fieldNumber: 40)
       }
@@ -1754,6 +1794,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._pausedByFailure != rhs_storage._pausedByFailure {return false}
         if _storage._rolledBackByFailure != rhs_storage._rolledBackByFailure {return false}
         if _storage._rebalance != rhs_storage._rebalance {return false}
+        if _storage._automatic != rhs_storage._automatic {return false}
         if _storage._patience != rhs_storage._patience {return false}
         return true
       }
@@ -2199,7 +2240,7 @@ nonisolated extension Warren_V1_ControlServicesResponse: SwiftProtobuf.Message, 
 
 nonisolated extension Warren_V1_RebalanceRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RebalanceRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}dry_run\0\u{3}request_id\0\u{3}single_replicas\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}dry_run\0\u{3}request_id\0\u{3}single_replicas\0\u{1}automatic\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2210,12 +2251,17 @@ nonisolated extension Warren_V1_RebalanceRequest: SwiftProtobuf.Message, SwiftPr
       case 1: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.singleReplicas) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self._automatic) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.dryRun != false {
       try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 1)
     }
@@ -2225,6 +2271,9 @@ nonisolated extension Warren_V1_RebalanceRequest: SwiftProtobuf.Message, SwiftPr
     if self.singleReplicas != false {
       try visitor.visitSingularBoolField(value: self.singleReplicas, fieldNumber: 3)
     }
+    try { if let v = self._automatic {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2232,6 +2281,7 @@ nonisolated extension Warren_V1_RebalanceRequest: SwiftProtobuf.Message, SwiftPr
     if lhs.dryRun != rhs.dryRun {return false}
     if lhs.requestID != rhs.requestID {return false}
     if lhs.singleReplicas != rhs.singleReplicas {return false}
+    if lhs._automatic != rhs._automatic {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2239,7 +2289,7 @@ nonisolated extension Warren_V1_RebalanceRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_RebalanceResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RebalanceResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}moves\0\u{1}services\0\u{3}held_back\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}moves\0\u{1}services\0\u{3}held_back\0\u{1}automatic\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2250,6 +2300,7 @@ nonisolated extension Warren_V1_RebalanceResponse: SwiftProtobuf.Message, SwiftP
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.moves) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.services) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.heldBack) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.automatic) }()
       default: break
       }
     }
@@ -2265,6 +2316,9 @@ nonisolated extension Warren_V1_RebalanceResponse: SwiftProtobuf.Message, SwiftP
     if !self.heldBack.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.heldBack, fieldNumber: 3)
     }
+    if self.automatic != false {
+      try visitor.visitSingularBoolField(value: self.automatic, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2272,6 +2326,7 @@ nonisolated extension Warren_V1_RebalanceResponse: SwiftProtobuf.Message, SwiftP
     if lhs.moves != rhs.moves {return false}
     if lhs.services != rhs.services {return false}
     if lhs.heldBack != rhs.heldBack {return false}
+    if lhs.automatic != rhs.automatic {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -523,6 +523,22 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
     set {_uniqueStorage()._standbys = newValue}
   }
 
+  /// for all other data that it writes; needs feature level 15
+  package var defaultStandby: Warren_V1_StandbyPolicy {
+    get {_storage._defaultStandby ?? Warren_V1_StandbyPolicy()}
+    set {_uniqueStorage()._defaultStandby = newValue}
+  }
+  /// Returns true if `defaultStandby` has been explicitly set.
+  package var hasDefaultStandby: Bool {_storage._defaultStandby != nil}
+  /// Clears the value of `defaultStandby`. Subsequent reads from it will return its default value.
+  package mutating func clearDefaultStandby() {_uniqueStorage()._defaultStandby = nil}
+
+  /// mount targets with "standby: false"; "*" is for every other target
+  package var noStandby: [String] {
+    get {_storage._noStandby}
+    set {_uniqueStorage()._noStandby = newValue}
+  }
+
   /// needs feature level 12
   package var imageUpdates: Warren_V1_ImageUpdatePolicy {
     get {_storage._imageUpdates ?? Warren_V1_ImageUpdatePolicy()}
@@ -543,6 +559,12 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
   package var restartsWith: [String] {
     get {_storage._restartsWith}
     set {_uniqueStorage()._restartsWith = newValue}
+  }
+
+  /// its anonymous volumes are a cache; needs feature level 15
+  package var disposable: Bool {
+    get {_storage._disposable}
+    set {_uniqueStorage()._disposable = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1780,7 +1802,7 @@ nonisolated extension Warren_V1_JobSchedule: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{3}image_updates\0\u{3}no_copy\0\u{3}restarts_with\0\u{2}L\u{1}standbys\0\u{2}(https\0\u{1}http\0\u{1}grpc\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{3}image_updates\0\u{3}no_copy\0\u{3}restarts_with\0\u{1}disposable\0\u{2}K\u{1}standbys\0\u{3}default_standby\0\u{3}no_standby\0\u{2}&https\0\u{1}http\0\u{1}grpc\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1798,9 +1820,12 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
     var _grpc: Bool = false
     var _backups: Dictionary<String,Warren_V1_BackupPolicy> = [:]
     var _standbys: Dictionary<String,Warren_V1_StandbyPolicy> = [:]
+    var _defaultStandby: Warren_V1_StandbyPolicy? = nil
+    var _noStandby: [String] = []
     var _imageUpdates: Warren_V1_ImageUpdatePolicy? = nil
     var _noCopy: [String] = []
     var _restartsWith: [String] = []
+    var _disposable: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1826,9 +1851,12 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       _grpc = source._grpc
       _backups = source._backups
       _standbys = source._standbys
+      _defaultStandby = source._defaultStandby
+      _noStandby = source._noStandby
       _imageUpdates = source._imageUpdates
       _noCopy = source._noCopy
       _restartsWith = source._restartsWith
+      _disposable = source._disposable
     }
   }
 
@@ -1886,7 +1914,10 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         case 22: try { try decoder.decodeSingularMessageField(value: &_storage._imageUpdates) }()
         case 23: try { try decoder.decodeRepeatedStringField(value: &_storage._noCopy) }()
         case 24: try { try decoder.decodeRepeatedStringField(value: &_storage._restartsWith) }()
+        case 25: try { try decoder.decodeSingularBoolField(value: &_storage._disposable) }()
         case 100: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: &_storage._standbys) }()
+        case 101: try { try decoder.decodeSingularMessageField(value: &_storage._defaultStandby) }()
+        case 102: try { try decoder.decodeRepeatedStringField(value: &_storage._noStandby) }()
         case 140: try { try decoder.decodeRepeatedMessageField(value: &_storage._https) }()
         case 141: try { try decoder.decodeRepeatedMessageField(value: &_storage._http) }()
         case 142: try { try decoder.decodeSingularBoolField(value: &_storage._grpc) }()
@@ -1952,8 +1983,17 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._restartsWith.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._restartsWith, fieldNumber: 24)
       }
+      if _storage._disposable != false {
+        try visitor.visitSingularBoolField(value: _storage._disposable, fieldNumber: 25)
+      }
       if !_storage._standbys.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: _storage._standbys, fieldNumber: 100)
+      }
+      try { if let v = _storage._defaultStandby {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 101)
+      } }()
+      if !_storage._noStandby.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._noStandby, fieldNumber: 102)
       }
       if !_storage._https.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._https, fieldNumber: 140)
@@ -1988,9 +2028,12 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._grpc != rhs_storage._grpc {return false}
         if _storage._backups != rhs_storage._backups {return false}
         if _storage._standbys != rhs_storage._standbys {return false}
+        if _storage._defaultStandby != rhs_storage._defaultStandby {return false}
+        if _storage._noStandby != rhs_storage._noStandby {return false}
         if _storage._imageUpdates != rhs_storage._imageUpdates {return false}
         if _storage._noCopy != rhs_storage._noCopy {return false}
         if _storage._restartsWith != rhs_storage._restartsWith {return false}
+        if _storage._disposable != rhs_storage._disposable {return false}
         return true
       }
       if !storagesAreEqual {return false}

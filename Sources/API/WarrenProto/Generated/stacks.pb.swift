@@ -586,6 +586,18 @@ package nonisolated struct Warren_V1_DeployIntent: @unchecked Sendable {
     set {_uniqueStorage()._follows = newValue}
   }
 
+  /// These need feature level 15, and an administrator.
+  package var ignoreDocker: Bool {
+    get {_storage._ignoreDocker}
+    set {_uniqueStorage()._ignoreDocker = newValue}
+  }
+
+  /// with follows: deploy although a service that stays loses data that it has
+  package var mayLeaveData: Bool {
+    get {_storage._mayLeaveData}
+    set {_uniqueStorage()._mayLeaveData = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -683,6 +695,9 @@ package nonisolated struct Warren_V1_ServiceChange: Sendable {
 
   /// its request for GPUs names no driver
   package var anyGpuVendor: Bool = false
+
+  /// its replicas are from `deploy.replicas`, so they may share a new path across nodes
+  package var spreadsReplicas: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -793,6 +808,9 @@ package nonisolated struct Warren_V1_ApplyServicesResponse: Sendable {
 
   /// see unless_files_needed
   package var needsFiles: Bool = false
+
+  /// The services that asked to survive the loss of a node, and because of this deploy would not.
+  package var gaps: [Warren_V1_ProtectionGap] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1228,11 +1246,53 @@ package nonisolated struct Warren_V1_StartUpdateRequest: @unchecked Sendable {
     set {_uniqueStorage()._noCopy = newValue}
   }
 
+  /// With deploy: the mounted files that change only after the rehearsal. Needs feature level 15.
+  package var mountChanges: [Warren_V1_MountChange] {
+    get {_storage._mountChanges}
+    set {_uniqueStorage()._mountChanges = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The new files of one mount, which a rehearsal's candidate gets on top of its copy of the data.
+package nonisolated struct Warren_V1_MountChange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var service: String = String()
+
+  package var target: String = String()
+
+  /// of the client; a path on any other node keeps its files
+  package var nodeID: String = String()
+
+  /// paths are relative to the mount; one that has a rule and no entry is removed
+  package var sync: Warren_V1_FileSync {
+    get {_sync ?? Warren_V1_FileSync()}
+    set {_sync = newValue}
+  }
+  /// Returns true if `sync` has been explicitly set.
+  package var hasSync: Bool {self._sync != nil}
+  /// Clears the value of `sync`. Subsequent reads from it will return its default value.
+  package mutating func clearSync() {self._sync = nil}
+
+  /// of the files that sync.contents names, one after another
+  package var contents: Data = Data()
+
+  /// the mount's source does not exist yet
+  package var isNew: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _sync: Warren_V1_FileSync? = nil
 }
 
 package nonisolated struct Warren_V1_StartUpdateResponse: Sendable {
@@ -2008,7 +2068,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeployIntent"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0\u{1}commit\0\u{1}source\0\u{1}follows\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0\u{1}commit\0\u{1}source\0\u{1}follows\0\u{3}ignore_docker\0\u{3}may_leave_data\0")
 
   fileprivate class _StorageClass {
     var _services: [Warren_V1_ServiceChange] = []
@@ -2020,6 +2080,8 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
     var _commit: String = String()
     var _source: Warren_V1_StackSource? = nil
     var _follows: Bool = false
+    var _ignoreDocker: Bool = false
+    var _mayLeaveData: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2039,6 +2101,8 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
       _commit = source._commit
       _source = source._source
       _follows = source._follows
+      _ignoreDocker = source._ignoreDocker
+      _mayLeaveData = source._mayLeaveData
     }
   }
 
@@ -2066,6 +2130,8 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
         case 7: try { try decoder.decodeSingularStringField(value: &_storage._commit) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._source) }()
         case 9: try { try decoder.decodeSingularBoolField(value: &_storage._follows) }()
+        case 10: try { try decoder.decodeSingularBoolField(value: &_storage._ignoreDocker) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._mayLeaveData) }()
         default: break
         }
       }
@@ -2105,6 +2171,12 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
       if _storage._follows != false {
         try visitor.visitSingularBoolField(value: _storage._follows, fieldNumber: 9)
       }
+      if _storage._ignoreDocker != false {
+        try visitor.visitSingularBoolField(value: _storage._ignoreDocker, fieldNumber: 10)
+      }
+      if _storage._mayLeaveData != false {
+        try visitor.visitSingularBoolField(value: _storage._mayLeaveData, fieldNumber: 11)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2123,6 +2195,8 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
         if _storage._commit != rhs_storage._commit {return false}
         if _storage._source != rhs_storage._source {return false}
         if _storage._follows != rhs_storage._follows {return false}
+        if _storage._ignoreDocker != rhs_storage._ignoreDocker {return false}
+        if _storage._mayLeaveData != rhs_storage._mayLeaveData {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2229,7 +2303,7 @@ nonisolated extension Warren_V1_ExternalObject: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0\u{1}recreate\0\u{3}no_start\0\u{3}from_compose\0\u{3}states_pull_policy\0\u{3}build_repository\0\u{3}built_image\0\u{3}gateway_order\0\u{3}any_gpu_vendor\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0\u{1}recreate\0\u{3}no_start\0\u{3}from_compose\0\u{3}states_pull_policy\0\u{3}build_repository\0\u{3}built_image\0\u{3}gateway_order\0\u{3}any_gpu_vendor\0\u{3}spreads_replicas\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2249,6 +2323,7 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
       case 10: try { try decoder.decodeSingularStringField(value: &self.builtImage) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.gatewayOrder) }()
       case 12: try { try decoder.decodeSingularBoolField(value: &self.anyGpuVendor) }()
+      case 13: try { try decoder.decodeSingularBoolField(value: &self.spreadsReplicas) }()
       default: break
       }
     }
@@ -2295,6 +2370,9 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if self.anyGpuVendor != false {
       try visitor.visitSingularBoolField(value: self.anyGpuVendor, fieldNumber: 12)
     }
+    if self.spreadsReplicas != false {
+      try visitor.visitSingularBoolField(value: self.spreadsReplicas, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2311,6 +2389,7 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if lhs.builtImage != rhs.builtImage {return false}
     if lhs.gatewayOrder != rhs.gatewayOrder {return false}
     if lhs.anyGpuVendor != rhs.anyGpuVendor {return false}
+    if lhs.spreadsReplicas != rhs.spreadsReplicas {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2426,7 +2505,7 @@ nonisolated extension Warren_V1_ResolvedPath: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyServicesResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}changes\0\u{1}warnings\0\u{1}volumes\0\u{1}findings\0\u{3}operation_id\0\u{3}previous_deploy\0\u{3}resolved_paths\0\u{1}effects\0\u{3}update_id\0\u{3}needs_files\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}changes\0\u{1}warnings\0\u{1}volumes\0\u{1}findings\0\u{3}operation_id\0\u{3}previous_deploy\0\u{3}resolved_paths\0\u{1}effects\0\u{3}update_id\0\u{3}needs_files\0\u{1}gaps\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2445,6 +2524,7 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
       case 9: try { try decoder.decodeRepeatedEnumField(value: &self.effects) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.updateID) }()
       case 11: try { try decoder.decodeSingularBoolField(value: &self.needsFiles) }()
+      case 12: try { try decoder.decodeRepeatedMessageField(value: &self.gaps) }()
       default: break
       }
     }
@@ -2484,6 +2564,9 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if self.needsFiles != false {
       try visitor.visitSingularBoolField(value: self.needsFiles, fieldNumber: 11)
     }
+    if !self.gaps.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.gaps, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2499,6 +2582,7 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if lhs.effects != rhs.effects {return false}
     if lhs.updateID != rhs.updateID {return false}
     if lhs.needsFiles != rhs.needsFiles {return false}
+    if lhs.gaps != rhs.gaps {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3224,7 +3308,7 @@ nonisolated extension Warren_V1_RollBackStackResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_StartUpdateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StartUpdateRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}services\0\u{3}no_rehearsal\0\u{1}deploy\0\u{3}request_id\0\u{3}no_copy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}services\0\u{3}no_rehearsal\0\u{1}deploy\0\u{3}request_id\0\u{3}no_copy\0\u{3}mount_changes\0")
 
   fileprivate class _StorageClass {
     var _stack: String = String()
@@ -3233,6 +3317,7 @@ nonisolated extension Warren_V1_StartUpdateRequest: SwiftProtobuf.Message, Swift
     var _deploy: Warren_V1_ApplyServicesRequest? = nil
     var _requestID: String = String()
     var _noCopy: [String] = []
+    var _mountChanges: [Warren_V1_MountChange] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3249,6 +3334,7 @@ nonisolated extension Warren_V1_StartUpdateRequest: SwiftProtobuf.Message, Swift
       _deploy = source._deploy
       _requestID = source._requestID
       _noCopy = source._noCopy
+      _mountChanges = source._mountChanges
     }
   }
 
@@ -3273,6 +3359,7 @@ nonisolated extension Warren_V1_StartUpdateRequest: SwiftProtobuf.Message, Swift
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._deploy) }()
         case 5: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
         case 6: try { try decoder.decodeRepeatedStringField(value: &_storage._noCopy) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._mountChanges) }()
         default: break
         }
       }
@@ -3303,6 +3390,9 @@ nonisolated extension Warren_V1_StartUpdateRequest: SwiftProtobuf.Message, Swift
       if !_storage._noCopy.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._noCopy, fieldNumber: 6)
       }
+      if !_storage._mountChanges.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._mountChanges, fieldNumber: 7)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3318,10 +3408,70 @@ nonisolated extension Warren_V1_StartUpdateRequest: SwiftProtobuf.Message, Swift
         if _storage._deploy != rhs_storage._deploy {return false}
         if _storage._requestID != rhs_storage._requestID {return false}
         if _storage._noCopy != rhs_storage._noCopy {return false}
+        if _storage._mountChanges != rhs_storage._mountChanges {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_MountChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".MountChange"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}target\0\u{3}node_id\0\u{1}sync\0\u{1}contents\0\u{3}is_new\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.service) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.target) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._sync) }()
+      case 5: try { try decoder.decodeSingularBytesField(value: &self.contents) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isNew) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.service.isEmpty {
+      try visitor.visitSingularStringField(value: self.service, fieldNumber: 1)
+    }
+    if !self.target.isEmpty {
+      try visitor.visitSingularStringField(value: self.target, fieldNumber: 2)
+    }
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 3)
+    }
+    try { if let v = self._sync {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.contents.isEmpty {
+      try visitor.visitSingularBytesField(value: self.contents, fieldNumber: 5)
+    }
+    if self.isNew != false {
+      try visitor.visitSingularBoolField(value: self.isNew, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_MountChange, rhs: Warren_V1_MountChange) -> Bool {
+    if lhs.service != rhs.service {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs._sync != rhs._sync {return false}
+    if lhs.contents != rhs.contents {return false}
+    if lhs.isNew != rhs.isNew {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -88,207 +88,213 @@ package nonisolated struct Warren_V1_StoreCommand: Sendable {
   fileprivate var _proposedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
-package nonisolated struct Warren_V1_StoreChange: Sendable {
+package nonisolated struct Warren_V1_StoreChange: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Version the object must still have: 0 = must not exist. Mismatch rejects the whole command.
-  package var expectedVersion: UInt64 = 0
+  package var expectedVersion: UInt64 {
+    get {_storage._expectedVersion}
+    set {_uniqueStorage()._expectedVersion = newValue}
+  }
 
-  package var change: Warren_V1_StoreChange.OneOf_Change? = nil
+  package var change: OneOf_Change? {
+    get {return _storage._change}
+    set {_uniqueStorage()._change = newValue}
+  }
 
   package var cluster: Warren_V1_Cluster {
     get {
-      if case .cluster(let v)? = change {return v}
+      if case .cluster(let v)? = _storage._change {return v}
       return Warren_V1_Cluster()
     }
-    set {change = .cluster(newValue)}
+    set {_uniqueStorage()._change = .cluster(newValue)}
   }
 
   package var node: Warren_V1_Node {
     get {
-      if case .node(let v)? = change {return v}
+      if case .node(let v)? = _storage._change {return v}
       return Warren_V1_Node()
     }
-    set {change = .node(newValue)}
+    set {_uniqueStorage()._change = .node(newValue)}
   }
 
   package var service: Warren_V1_Service {
     get {
-      if case .service(let v)? = change {return v}
+      if case .service(let v)? = _storage._change {return v}
       return Warren_V1_Service()
     }
-    set {change = .service(newValue)}
+    set {_uniqueStorage()._change = .service(newValue)}
   }
 
   package var task: Warren_V1_Task {
     get {
-      if case .task(let v)? = change {return v}
+      if case .task(let v)? = _storage._change {return v}
       return Warren_V1_Task()
     }
-    set {change = .task(newValue)}
+    set {_uniqueStorage()._change = .task(newValue)}
   }
 
   package var token: Warren_V1_JoinToken {
     get {
-      if case .token(let v)? = change {return v}
+      if case .token(let v)? = _storage._change {return v}
       return Warren_V1_JoinToken()
     }
-    set {change = .token(newValue)}
+    set {_uniqueStorage()._change = .token(newValue)}
   }
 
   package var secret: Warren_V1_Secret {
     get {
-      if case .secret(let v)? = change {return v}
+      if case .secret(let v)? = _storage._change {return v}
       return Warren_V1_Secret()
     }
-    set {change = .secret(newValue)}
+    set {_uniqueStorage()._change = .secret(newValue)}
   }
 
   package var volume: Warren_V1_Volume {
     get {
-      if case .volume(let v)? = change {return v}
+      if case .volume(let v)? = _storage._change {return v}
       return Warren_V1_Volume()
     }
-    set {change = .volume(newValue)}
+    set {_uniqueStorage()._change = .volume(newValue)}
   }
 
   package var standbyGroup: Warren_V1_StandbyGroup {
     get {
-      if case .standbyGroup(let v)? = change {return v}
+      if case .standbyGroup(let v)? = _storage._change {return v}
       return Warren_V1_StandbyGroup()
     }
-    set {change = .standbyGroup(newValue)}
+    set {_uniqueStorage()._change = .standbyGroup(newValue)}
   }
 
   package var backupDestination: Warren_V1_BackupDestination {
     get {
-      if case .backupDestination(let v)? = change {return v}
+      if case .backupDestination(let v)? = _storage._change {return v}
       return Warren_V1_BackupDestination()
     }
-    set {change = .backupDestination(newValue)}
+    set {_uniqueStorage()._change = .backupDestination(newValue)}
   }
 
   package var backupRecord: Warren_V1_BackupRecord {
     get {
-      if case .backupRecord(let v)? = change {return v}
+      if case .backupRecord(let v)? = _storage._change {return v}
       return Warren_V1_BackupRecord()
     }
-    set {change = .backupRecord(newValue)}
+    set {_uniqueStorage()._change = .backupRecord(newValue)}
   }
 
   package var request: Warren_V1_RequestRecord {
     get {
-      if case .request(let v)? = change {return v}
+      if case .request(let v)? = _storage._change {return v}
       return Warren_V1_RequestRecord()
     }
-    set {change = .request(newValue)}
+    set {_uniqueStorage()._change = .request(newValue)}
   }
 
   package var remove: Warren_V1_ObjectReference {
     get {
-      if case .remove(let v)? = change {return v}
+      if case .remove(let v)? = _storage._change {return v}
       return Warren_V1_ObjectReference()
     }
-    set {change = .remove(newValue)}
+    set {_uniqueStorage()._change = .remove(newValue)}
   }
 
   /// Changes nothing: only checks that the object still has the expected version.
   package var check: Warren_V1_ObjectReference {
     get {
-      if case .check(let v)? = change {return v}
+      if case .check(let v)? = _storage._change {return v}
       return Warren_V1_ObjectReference()
     }
-    set {change = .check(newValue)}
+    set {_uniqueStorage()._change = .check(newValue)}
   }
 
   package var secretValue: Warren_V1_SecretValue {
     get {
-      if case .secretValue(let v)? = change {return v}
+      if case .secretValue(let v)? = _storage._change {return v}
       return Warren_V1_SecretValue()
     }
-    set {change = .secretValue(newValue)}
+    set {_uniqueStorage()._change = .secretValue(newValue)}
   }
 
   package var network: Warren_V1_Network {
     get {
-      if case .network(let v)? = change {return v}
+      if case .network(let v)? = _storage._change {return v}
       return Warren_V1_Network()
     }
-    set {change = .network(newValue)}
+    set {_uniqueStorage()._change = .network(newValue)}
   }
 
   package var stack: Warren_V1_Stack {
     get {
-      if case .stack(let v)? = change {return v}
+      if case .stack(let v)? = _storage._change {return v}
       return Warren_V1_Stack()
     }
-    set {change = .stack(newValue)}
+    set {_uniqueStorage()._change = .stack(newValue)}
   }
 
   package var stackDeploy: Warren_V1_StackDeploy {
     get {
-      if case .stackDeploy(let v)? = change {return v}
+      if case .stackDeploy(let v)? = _storage._change {return v}
       return Warren_V1_StackDeploy()
     }
-    set {change = .stackDeploy(newValue)}
+    set {_uniqueStorage()._change = .stackDeploy(newValue)}
   }
 
   package var image: Warren_V1_ImageRecord {
     get {
-      if case .image(let v)? = change {return v}
+      if case .image(let v)? = _storage._change {return v}
       return Warren_V1_ImageRecord()
     }
-    set {change = .image(newValue)}
+    set {_uniqueStorage()._change = .image(newValue)}
   }
 
   package var operation: Warren_V1_Operation {
     get {
-      if case .operation(let v)? = change {return v}
+      if case .operation(let v)? = _storage._change {return v}
       return Warren_V1_Operation()
     }
-    set {change = .operation(newValue)}
+    set {_uniqueStorage()._change = .operation(newValue)}
   }
 
   package var alertReceiver: Warren_V1_AlertReceiver {
     get {
-      if case .alertReceiver(let v)? = change {return v}
+      if case .alertReceiver(let v)? = _storage._change {return v}
       return Warren_V1_AlertReceiver()
     }
-    set {change = .alertReceiver(newValue)}
+    set {_uniqueStorage()._change = .alertReceiver(newValue)}
   }
 
   package var certificate: Warren_V1_IngressCertificate {
     get {
-      if case .certificate(let v)? = change {return v}
+      if case .certificate(let v)? = _storage._change {return v}
       return Warren_V1_IngressCertificate()
     }
-    set {change = .certificate(newValue)}
+    set {_uniqueStorage()._change = .certificate(newValue)}
   }
 
   package var acmeAccount: Warren_V1_ACMEAccount {
     get {
-      if case .acmeAccount(let v)? = change {return v}
+      if case .acmeAccount(let v)? = _storage._change {return v}
       return Warren_V1_ACMEAccount()
     }
-    set {change = .acmeAccount(newValue)}
+    set {_uniqueStorage()._change = .acmeAccount(newValue)}
   }
 
   package var context: Warren_V1_IssuedContext {
     get {
-      if case .context(let v)? = change {return v}
+      if case .context(let v)? = _storage._change {return v}
       return Warren_V1_IssuedContext()
     }
-    set {change = .context(newValue)}
+    set {_uniqueStorage()._change = .context(newValue)}
   }
 
   package var auditRecord: Warren_V1_AuditRecord {
     get {
-      if case .auditRecord(let v)? = change {return v}
+      if case .auditRecord(let v)? = _storage._change {return v}
       return Warren_V1_AuditRecord()
     }
-    set {change = .auditRecord(newValue)}
+    set {_uniqueStorage()._change = .auditRecord(newValue)}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -323,6 +329,8 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
   }
 
   package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_StoreSnapshot: @unchecked Sendable {
@@ -669,443 +677,481 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
   package static let protoMessageName: String = _protobuf_package + ".StoreChange"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0\u{1}image\0\u{3}alert_receiver\0\u{4}\u{3}backup_destination\0\u{3}backup_record\0\u{4}\u{2}standby_group\0\u{1}certificate\0\u{3}acme_account\0\u{1}context\0\u{3}audit_record\0")
 
+  fileprivate class _StorageClass {
+    var _expectedVersion: UInt64 = 0
+    var _change: Warren_V1_StoreChange.OneOf_Change?
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _expectedVersion = source._expectedVersion
+      _change = source._change
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.expectedVersion) }()
-      case 2: try {
-        var v: Warren_V1_Cluster?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .cluster(let m) = current {v = m}
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._expectedVersion) }()
+        case 2: try {
+          var v: Warren_V1_Cluster?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .cluster(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .cluster(v)
+          }
+        }()
+        case 3: try {
+          var v: Warren_V1_Node?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .node(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .node(v)
+          }
+        }()
+        case 4: try {
+          var v: Warren_V1_Service?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .service(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .service(v)
+          }
+        }()
+        case 5: try {
+          var v: Warren_V1_Task?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .task(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .task(v)
+          }
+        }()
+        case 6: try {
+          var v: Warren_V1_JoinToken?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .token(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .token(v)
+          }
+        }()
+        case 7: try {
+          var v: Warren_V1_Secret?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .secret(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .secret(v)
+          }
+        }()
+        case 8: try {
+          var v: Warren_V1_Volume?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .volume(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .volume(v)
+          }
+        }()
+        case 9: try {
+          var v: Warren_V1_RequestRecord?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .request(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .request(v)
+          }
+        }()
+        case 10: try {
+          var v: Warren_V1_ObjectReference?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .remove(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .remove(v)
+          }
+        }()
+        case 11: try {
+          var v: Warren_V1_ObjectReference?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .check(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .check(v)
+          }
+        }()
+        case 12: try {
+          var v: Warren_V1_SecretValue?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .secretValue(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .secretValue(v)
+          }
+        }()
+        case 13: try {
+          var v: Warren_V1_Network?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .network(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .network(v)
+          }
+        }()
+        case 14: try {
+          var v: Warren_V1_Stack?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .stack(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .stack(v)
+          }
+        }()
+        case 15: try {
+          var v: Warren_V1_StackDeploy?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .stackDeploy(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .stackDeploy(v)
+          }
+        }()
+        case 16: try {
+          var v: Warren_V1_Operation?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .operation(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .operation(v)
+          }
+        }()
+        case 17: try {
+          var v: Warren_V1_ImageRecord?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .image(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .image(v)
+          }
+        }()
+        case 18: try {
+          var v: Warren_V1_AlertReceiver?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .alertReceiver(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .alertReceiver(v)
+          }
+        }()
+        case 21: try {
+          var v: Warren_V1_BackupDestination?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .backupDestination(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .backupDestination(v)
+          }
+        }()
+        case 22: try {
+          var v: Warren_V1_BackupRecord?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .backupRecord(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .backupRecord(v)
+          }
+        }()
+        case 24: try {
+          var v: Warren_V1_StandbyGroup?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .standbyGroup(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .standbyGroup(v)
+          }
+        }()
+        case 25: try {
+          var v: Warren_V1_IngressCertificate?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .certificate(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .certificate(v)
+          }
+        }()
+        case 26: try {
+          var v: Warren_V1_ACMEAccount?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .acmeAccount(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .acmeAccount(v)
+          }
+        }()
+        case 27: try {
+          var v: Warren_V1_IssuedContext?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .context(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .context(v)
+          }
+        }()
+        case 28: try {
+          var v: Warren_V1_AuditRecord?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .auditRecord(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .auditRecord(v)
+          }
+        }()
+        default: break
         }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .cluster(v)
-        }
-      }()
-      case 3: try {
-        var v: Warren_V1_Node?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .node(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .node(v)
-        }
-      }()
-      case 4: try {
-        var v: Warren_V1_Service?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .service(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .service(v)
-        }
-      }()
-      case 5: try {
-        var v: Warren_V1_Task?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .task(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .task(v)
-        }
-      }()
-      case 6: try {
-        var v: Warren_V1_JoinToken?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .token(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .token(v)
-        }
-      }()
-      case 7: try {
-        var v: Warren_V1_Secret?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .secret(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .secret(v)
-        }
-      }()
-      case 8: try {
-        var v: Warren_V1_Volume?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .volume(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .volume(v)
-        }
-      }()
-      case 9: try {
-        var v: Warren_V1_RequestRecord?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .request(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .request(v)
-        }
-      }()
-      case 10: try {
-        var v: Warren_V1_ObjectReference?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .remove(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .remove(v)
-        }
-      }()
-      case 11: try {
-        var v: Warren_V1_ObjectReference?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .check(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .check(v)
-        }
-      }()
-      case 12: try {
-        var v: Warren_V1_SecretValue?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .secretValue(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .secretValue(v)
-        }
-      }()
-      case 13: try {
-        var v: Warren_V1_Network?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .network(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .network(v)
-        }
-      }()
-      case 14: try {
-        var v: Warren_V1_Stack?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .stack(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .stack(v)
-        }
-      }()
-      case 15: try {
-        var v: Warren_V1_StackDeploy?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .stackDeploy(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .stackDeploy(v)
-        }
-      }()
-      case 16: try {
-        var v: Warren_V1_Operation?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .operation(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .operation(v)
-        }
-      }()
-      case 17: try {
-        var v: Warren_V1_ImageRecord?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .image(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .image(v)
-        }
-      }()
-      case 18: try {
-        var v: Warren_V1_AlertReceiver?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .alertReceiver(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .alertReceiver(v)
-        }
-      }()
-      case 21: try {
-        var v: Warren_V1_BackupDestination?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .backupDestination(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .backupDestination(v)
-        }
-      }()
-      case 22: try {
-        var v: Warren_V1_BackupRecord?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .backupRecord(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .backupRecord(v)
-        }
-      }()
-      case 24: try {
-        var v: Warren_V1_StandbyGroup?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .standbyGroup(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .standbyGroup(v)
-        }
-      }()
-      case 25: try {
-        var v: Warren_V1_IngressCertificate?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .certificate(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .certificate(v)
-        }
-      }()
-      case 26: try {
-        var v: Warren_V1_ACMEAccount?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .acmeAccount(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .acmeAccount(v)
-        }
-      }()
-      case 27: try {
-        var v: Warren_V1_IssuedContext?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .context(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .context(v)
-        }
-      }()
-      case 28: try {
-        var v: Warren_V1_AuditRecord?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .auditRecord(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .auditRecord(v)
-        }
-      }()
-      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.expectedVersion != 0 {
-      try visitor.visitSingularUInt64Field(value: self.expectedVersion, fieldNumber: 1)
-    }
-    switch self.change {
-    case .cluster?: try {
-      guard case .cluster(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    }()
-    case .node?: try {
-      guard case .node(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    }()
-    case .service?: try {
-      guard case .service(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    }()
-    case .task?: try {
-      guard case .task(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    }()
-    case .token?: try {
-      guard case .token(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    }()
-    case .secret?: try {
-      guard case .secret(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    }()
-    case .volume?: try {
-      guard case .volume(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-    }()
-    case .request?: try {
-      guard case .request(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-    }()
-    case .remove?: try {
-      guard case .remove(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-    }()
-    case .check?: try {
-      guard case .check(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
-    }()
-    case .secretValue?: try {
-      guard case .secretValue(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
-    }()
-    case .network?: try {
-      guard case .network(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
-    }()
-    case .stack?: try {
-      guard case .stack(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
-    }()
-    case .stackDeploy?: try {
-      guard case .stackDeploy(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
-    }()
-    case .operation?: try {
-      guard case .operation(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
-    }()
-    case .image?: try {
-      guard case .image(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
-    }()
-    case .alertReceiver?: try {
-      guard case .alertReceiver(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
-    }()
-    case .backupDestination?: try {
-      guard case .backupDestination(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
-    }()
-    case .backupRecord?: try {
-      guard case .backupRecord(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
-    }()
-    case .standbyGroup?: try {
-      guard case .standbyGroup(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
-    }()
-    case .certificate?: try {
-      guard case .certificate(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 25)
-    }()
-    case .acmeAccount?: try {
-      guard case .acmeAccount(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 26)
-    }()
-    case .context?: try {
-      guard case .context(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 27)
-    }()
-    case .auditRecord?: try {
-      guard case .auditRecord(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 28)
-    }()
-    case nil: break
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._expectedVersion != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._expectedVersion, fieldNumber: 1)
+      }
+      switch _storage._change {
+      case .cluster?: try {
+        guard case .cluster(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      }()
+      case .node?: try {
+        guard case .node(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      }()
+      case .service?: try {
+        guard case .service(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      }()
+      case .task?: try {
+        guard case .task(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      }()
+      case .token?: try {
+        guard case .token(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      }()
+      case .secret?: try {
+        guard case .secret(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      }()
+      case .volume?: try {
+        guard case .volume(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      }()
+      case .request?: try {
+        guard case .request(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      }()
+      case .remove?: try {
+        guard case .remove(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      }()
+      case .check?: try {
+        guard case .check(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      }()
+      case .secretValue?: try {
+        guard case .secretValue(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      }()
+      case .network?: try {
+        guard case .network(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      }()
+      case .stack?: try {
+        guard case .stack(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      }()
+      case .stackDeploy?: try {
+        guard case .stackDeploy(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      }()
+      case .operation?: try {
+        guard case .operation(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      }()
+      case .image?: try {
+        guard case .image(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      }()
+      case .alertReceiver?: try {
+        guard case .alertReceiver(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
+      }()
+      case .backupDestination?: try {
+        guard case .backupDestination(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
+      }()
+      case .backupRecord?: try {
+        guard case .backupRecord(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
+      }()
+      case .standbyGroup?: try {
+        guard case .standbyGroup(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
+      }()
+      case .certificate?: try {
+        guard case .certificate(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 25)
+      }()
+      case .acmeAccount?: try {
+        guard case .acmeAccount(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 26)
+      }()
+      case .context?: try {
+        guard case .context(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 27)
+      }()
+      case .auditRecord?: try {
+        guard case .auditRecord(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 28)
+      }()
+      case nil: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StoreChange, rhs: Warren_V1_StoreChange) -> Bool {
-    if lhs.expectedVersion != rhs.expectedVersion {return false}
-    if lhs.change != rhs.change {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._expectedVersion != rhs_storage._expectedVersion {return false}
+        if _storage._change != rhs_storage._change {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

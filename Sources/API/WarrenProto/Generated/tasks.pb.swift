@@ -509,6 +509,12 @@ package nonisolated struct Warren_V1_Task: @unchecked Sendable {
     set {_uniqueStorage()._supersededBy = newValue}
   }
 
+  /// it was stopped so that its slot tries another node
+  package var failedOnNode: Bool {
+    get {_storage._failedOnNode}
+    set {_uniqueStorage()._failedOnNode = newValue}
+  }
+
   /// The digest that its revision is pinned to; empty until the first pull.
   package var imageDigest: String {
     get {_storage._imageDigest}
@@ -2038,7 +2044,7 @@ nonisolated extension Warren_V1_ServiceControl: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Task"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{3}data_findings\0\u{3}starts_after_healthy\0\u{3}leaves_files\0\u{3}files_of\0\u{2}\u{8}crashes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{3}data_findings\0\u{3}starts_after_healthy\0\u{3}leaves_files\0\u{3}files_of\0\u{2}\u{8}crashes\0\u{3}failed_on_node\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2057,6 +2063,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _standby: Bool = false
     var _retiredAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _supersededBy: UInt64 = 0
+    var _failedOnNode: Bool = false
     var _imageDigest: String = String()
     var _rollbackImage: String = String()
     var _startsAfter: [String] = []
@@ -2100,6 +2107,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _standby = source._standby
       _retiredAt = source._retiredAt
       _supersededBy = source._supersededBy
+      _failedOnNode = source._failedOnNode
       _imageDigest = source._imageDigest
       _rollbackImage = source._rollbackImage
       _startsAfter = source._startsAfter
@@ -2168,6 +2176,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 31: try { try decoder.decodeSingularBoolField(value: &_storage._leavesFiles) }()
         case 32: try { try decoder.decodeSingularStringField(value: &_storage._filesOf) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._crashes) }()
+        case 41: try { try decoder.decodeSingularBoolField(value: &_storage._failedOnNode) }()
         default: break
         }
       }
@@ -2279,6 +2288,9 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._crashes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
+      if _storage._failedOnNode != false {
+        try visitor.visitSingularBoolField(value: _storage._failedOnNode, fieldNumber: 41)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2304,6 +2316,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._standby != rhs_storage._standby {return false}
         if _storage._retiredAt != rhs_storage._retiredAt {return false}
         if _storage._supersededBy != rhs_storage._supersededBy {return false}
+        if _storage._failedOnNode != rhs_storage._failedOnNode {return false}
         if _storage._imageDigest != rhs_storage._imageDigest {return false}
         if _storage._rollbackImage != rhs_storage._rollbackImage {return false}
         if _storage._startsAfter != rhs_storage._startsAfter {return false}

@@ -409,6 +409,16 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
     set {_uniqueStorage()._notes = newValue}
   }
 
+  /// needs feature level 15; node_id is then the node of its writers
+  package var shared: Warren_V1_SharedStorage {
+    get {_storage._shared ?? Warren_V1_SharedStorage()}
+    set {_uniqueStorage()._shared = newValue}
+  }
+  /// Returns true if `shared` has been explicitly set.
+  package var hasShared: Bool {_storage._shared != nil}
+  /// Clears the value of `shared`. Subsequent reads from it will return its default value.
+  package mutating func clearShared() {_uniqueStorage()._shared = nil}
+
   /// In answers of the API only, never stored.
   package var services: [String] {
     get {_storage._services}
@@ -648,6 +658,7 @@ package nonisolated struct Warren_V1_PrimaryFault: Sendable {
     case disk // = 1
     case runtime // = 2
     case mesh // = 3
+    case shutdown // = 4
     case UNRECOGNIZED(Int)
 
     package init() {
@@ -660,6 +671,7 @@ package nonisolated struct Warren_V1_PrimaryFault: Sendable {
       case 1: self = .disk
       case 2: self = .runtime
       case 3: self = .mesh
+      case 4: self = .shutdown
       default: self = .UNRECOGNIZED(rawValue)
       }
     }
@@ -670,6 +682,7 @@ package nonisolated struct Warren_V1_PrimaryFault: Sendable {
       case .disk: return 1
       case .runtime: return 2
       case .mesh: return 3
+      case .shutdown: return 4
       case .UNRECOGNIZED(let i): return i
       }
     }
@@ -680,6 +693,7 @@ package nonisolated struct Warren_V1_PrimaryFault: Sendable {
       .disk,
       .runtime,
       .mesh,
+      .shutdown,
     ]
 
   }
@@ -1185,6 +1199,47 @@ package nonisolated struct Warren_V1_VolumeTransfer: Sendable {
   package init() {}
 }
 
+/// Data that several nodes reach at once.
+package nonisolated struct Warren_V1_SharedStorage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// by node; empty for a network volume, which every node mounts
+  package var mounts: Dictionary<String,Warren_V1_NodeMount> = [:]
+
+  /// where that mount is missing or hangs
+  package var unavailableNodeIds: [String] = []
+
+  /// in lower case; these may run on any of the nodes
+  package var spreadServiceNames: [String] = []
+
+  /// its writers are stopping, to start on another node
+  package var moving: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// The file system that holds a path on one node.
+package nonisolated struct Warren_V1_NodeMount: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var point: String = String()
+
+  /// type and source are empty for a local file system
+  package var type: String = String()
+
+  package var source: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Warren_V1_VolumeBinding: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1262,6 +1317,22 @@ package nonisolated struct Warren_V1_VolumeBinding: @unchecked Sendable {
   package var hasNote: Bool {_storage._note != nil}
   /// Clears the value of `note`. Subsequent reads from it will return its default value.
   package mutating func clearNote() {_uniqueStorage()._note = nil}
+
+  /// the shared file system that has to hold the path
+  package var mount: Warren_V1_NodeMount {
+    get {_storage._mount ?? Warren_V1_NodeMount()}
+    set {_uniqueStorage()._mount = newValue}
+  }
+  /// Returns true if `mount` has been explicitly set.
+  package var hasMount: Bool {_storage._mount != nil}
+  /// Clears the value of `mount`. Subsequent reads from it will return its default value.
+  package mutating func clearMount() {_uniqueStorage()._mount = nil}
+
+  /// the task may run on any node with that file system
+  package var spread: Bool {
+    get {_storage._spread}
+    set {_uniqueStorage()._spread = newValue}
+  }
 
   /// credentials are hidden in `options`; the node gets them as a secret
   package var sealed: Bool {
@@ -2023,7 +2094,7 @@ nonisolated extension Warren_V1_SyncedFileKind: SwiftProtobuf._ProtoNameProvidin
 
 nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Volume"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{2}\u{7}backup\0\u{3}inherited_backup\0\u{3}last_backup_at\0\u{4}\u{8}sealed_options\0\u{2}\u{1e}hold\0\u{2}\u{1e}standby\0\u{3}declared_standby\0\u{1}superseded\0\u{3}standby_status\0\u{3}epoch_start\0\u{1}keys\0\u{1}notes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{2}\u{7}backup\0\u{3}inherited_backup\0\u{3}last_backup_at\0\u{4}\u{8}sealed_options\0\u{2}\u{1e}hold\0\u{2}\u{1e}standby\0\u{3}declared_standby\0\u{1}superseded\0\u{3}standby_status\0\u{3}epoch_start\0\u{1}keys\0\u{1}notes\0\u{1}shared\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2053,6 +2124,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _epochStart: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _keys: Warren_V1_PathKeys? = nil
     var _notes: [Warren_V1_KeyNote] = []
+    var _shared: Warren_V1_SharedStorage? = nil
     var _services: [String] = []
     var _sizeBytes: Int64? = nil
     var _unknown: Bool = false
@@ -2098,6 +2170,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       _epochStart = source._epochStart
       _keys = source._keys
       _notes = source._notes
+      _shared = source._shared
       _services = source._services
       _sizeBytes = source._sizeBytes
       _unknown = source._unknown
@@ -2159,6 +2232,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 104: try { try decoder.decodeSingularMessageField(value: &_storage._epochStart) }()
         case 105: try { try decoder.decodeSingularMessageField(value: &_storage._keys) }()
         case 106: try { try decoder.decodeRepeatedMessageField(value: &_storage._notes) }()
+        case 107: try { try decoder.decodeSingularMessageField(value: &_storage._shared) }()
         default: break
         }
       }
@@ -2276,6 +2350,9 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._notes.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._notes, fieldNumber: 106)
       }
+      try { if let v = _storage._shared {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 107)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2312,6 +2389,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._epochStart != rhs_storage._epochStart {return false}
         if _storage._keys != rhs_storage._keys {return false}
         if _storage._notes != rhs_storage._notes {return false}
+        if _storage._shared != rhs_storage._shared {return false}
         if _storage._services != rhs_storage._services {return false}
         if _storage._sizeBytes != rhs_storage._sizeBytes {return false}
         if _storage._unknown != rhs_storage._unknown {return false}
@@ -2558,7 +2636,7 @@ nonisolated extension Warren_V1_PrimaryFault: SwiftProtobuf.Message, SwiftProtob
 }
 
 nonisolated extension Warren_V1_PrimaryFault.Kind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0KIND_UNSPECIFIED\0\u{1}KIND_DISK\0\u{1}KIND_RUNTIME\0\u{1}KIND_MESH\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0KIND_UNSPECIFIED\0\u{1}KIND_DISK\0\u{1}KIND_RUNTIME\0\u{1}KIND_MESH\0\u{1}KIND_SHUTDOWN\0")
 }
 
 nonisolated extension Warren_V1_StandbyVerification: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -3298,9 +3376,94 @@ nonisolated extension Warren_V1_VolumeTransfer: SwiftProtobuf.Message, SwiftProt
   }
 }
 
+nonisolated extension Warren_V1_SharedStorage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SharedStorage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mounts\0\u{3}unavailable_node_ids\0\u{3}spread_service_names\0\u{1}moving\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_NodeMount>.self, value: &self.mounts) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.unavailableNodeIds) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.spreadServiceNames) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.moving) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.mounts.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_NodeMount>.self, value: self.mounts, fieldNumber: 1)
+    }
+    if !self.unavailableNodeIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.unavailableNodeIds, fieldNumber: 2)
+    }
+    if !self.spreadServiceNames.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.spreadServiceNames, fieldNumber: 3)
+    }
+    if self.moving != false {
+      try visitor.visitSingularBoolField(value: self.moving, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_SharedStorage, rhs: Warren_V1_SharedStorage) -> Bool {
+    if lhs.mounts != rhs.mounts {return false}
+    if lhs.unavailableNodeIds != rhs.unavailableNodeIds {return false}
+    if lhs.spreadServiceNames != rhs.spreadServiceNames {return false}
+    if lhs.moving != rhs.moving {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_NodeMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NodeMount"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}point\0\u{1}type\0\u{1}source\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.point) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.type) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.source) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.point.isEmpty {
+      try visitor.visitSingularStringField(value: self.point, fieldNumber: 1)
+    }
+    if !self.type.isEmpty {
+      try visitor.visitSingularStringField(value: self.type, fieldNumber: 2)
+    }
+    if !self.source.isEmpty {
+      try visitor.visitSingularStringField(value: self.source, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_NodeMount, rhs: Warren_V1_NodeMount) -> Bool {
+    if lhs.point != rhs.point {return false}
+    if lhs.type != rhs.type {return false}
+    if lhs.source != rhs.source {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".VolumeBinding"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{3}volume_id\0\u{1}name\0\u{3}data_id\0\u{1}options\0\u{1}new\0\u{1}pins\0\u{1}anonymous\0\u{1}path\0\u{3}bound_at\0\u{3}creates_subpath\0\u{1}note\0\u{2}\u{1c}sealed\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{3}volume_id\0\u{1}name\0\u{3}data_id\0\u{1}options\0\u{1}new\0\u{1}pins\0\u{1}anonymous\0\u{1}path\0\u{3}bound_at\0\u{3}creates_subpath\0\u{1}note\0\u{1}mount\0\u{1}spread\0\u{2}\u{1a}sealed\0")
 
   fileprivate class _StorageClass {
     var _target: String = String()
@@ -3315,6 +3478,8 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
     var _boundAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _createsSubpath: Bool = false
     var _note: Warren_V1_KeyNote? = nil
+    var _mount: Warren_V1_NodeMount? = nil
+    var _spread: Bool = false
     var _sealed: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
@@ -3338,6 +3503,8 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
       _boundAt = source._boundAt
       _createsSubpath = source._createsSubpath
       _note = source._note
+      _mount = source._mount
+      _spread = source._spread
       _sealed = source._sealed
     }
   }
@@ -3369,6 +3536,8 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._boundAt) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._createsSubpath) }()
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._note) }()
+        case 13: try { try decoder.decodeSingularMessageField(value: &_storage._mount) }()
+        case 14: try { try decoder.decodeSingularBoolField(value: &_storage._spread) }()
         case 40: try { try decoder.decodeSingularBoolField(value: &_storage._sealed) }()
         default: break
         }
@@ -3418,6 +3587,12 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
       try { if let v = _storage._note {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
       } }()
+      try { if let v = _storage._mount {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      } }()
+      if _storage._spread != false {
+        try visitor.visitSingularBoolField(value: _storage._spread, fieldNumber: 14)
+      }
       if _storage._sealed != false {
         try visitor.visitSingularBoolField(value: _storage._sealed, fieldNumber: 40)
       }
@@ -3442,6 +3617,8 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
         if _storage._boundAt != rhs_storage._boundAt {return false}
         if _storage._createsSubpath != rhs_storage._createsSubpath {return false}
         if _storage._note != rhs_storage._note {return false}
+        if _storage._mount != rhs_storage._mount {return false}
+        if _storage._spread != rhs_storage._spread {return false}
         if _storage._sealed != rhs_storage._sealed {return false}
         return true
       }

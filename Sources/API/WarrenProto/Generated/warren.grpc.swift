@@ -53,6 +53,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ForecastLoss" metadata.
+        package enum ForecastLoss: Sendable {
+            /// Request type for "ForecastLoss".
+            package typealias Input = Warren_V1_ForecastLossRequest
+            /// Response type for "ForecastLoss".
+            package typealias Output = Warren_V1_NodeLoss
+            /// Descriptor for "ForecastLoss".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ForecastLoss",
+                type: .unary
+            )
+        }
         /// Namespace for "UpdateNode" metadata.
         package enum UpdateNode: Sendable {
             /// Request type for "UpdateNode".
@@ -1591,6 +1604,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
         package static let descriptors: [GRPCCore.MethodDescriptor] = [
             ListNodes.descriptor,
             GetNode.descriptor,
+            ForecastLoss.descriptor,
             UpdateNode.descriptor,
             RemoveNode.descriptor,
             ChangeNodeRole.descriptor,
@@ -1766,6 +1780,20 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_GetNodeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetNodeResponse>
+
+        /// Handle the "ForecastLoss" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ForecastLossRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_NodeLoss` messages.
+        func forecastLoss(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ForecastLossRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_NodeLoss>
 
         /// Handle the "UpdateNode" method.
         ///
@@ -3712,6 +3740,20 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetNodeResponse>
 
+        /// Handle the "ForecastLoss" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ForecastLossRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_NodeLoss` message.
+        func forecastLoss(
+            request: GRPCCore.ServerRequest<Warren_V1_ForecastLossRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_NodeLoss>
+
         /// Handle the "UpdateNode" method.
         ///
         /// - Parameters:
@@ -5654,6 +5696,20 @@ extension Warren_V1_WarrenAPI {
             request: Warren_V1_GetNodeRequest,
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_GetNodeResponse
+
+        /// Handle the "ForecastLoss" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ForecastLossRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_NodeLoss` to respond with.
+        func forecastLoss(
+            request: Warren_V1_ForecastLossRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_NodeLoss
 
         /// Handle the "UpdateNode" method.
         ///
@@ -7605,6 +7661,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ForecastLoss.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ForecastLossRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_NodeLoss>(),
+            handler: { request, context in
+                try await self.forecastLoss(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.UpdateNode.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_UpdateNodeRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_UpdateNodeResponse>(),
@@ -8930,6 +8997,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         return GRPCCore.StreamingServerResponse(single: response)
     }
 
+    package func forecastLoss(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ForecastLossRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_NodeLoss> {
+        let response = try await self.forecastLoss(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
     package func updateNode(
         request: GRPCCore.StreamingServerRequest<Warren_V1_UpdateNodeRequest>,
         context: GRPCCore.ServerContext
@@ -10229,6 +10307,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetNodeResponse> {
         return GRPCCore.ServerResponse<Warren_V1_GetNodeResponse>(
             message: try await self.getNode(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func forecastLoss(
+        request: GRPCCore.ServerRequest<Warren_V1_ForecastLossRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_NodeLoss> {
+        return GRPCCore.ServerResponse<Warren_V1_NodeLoss>(
+            message: try await self.forecastLoss(
                 request: request.message,
                 context: context
             ),
@@ -11888,6 +11979,25 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetNodeResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetNodeResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ForecastLoss" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ForecastLossRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ForecastLossRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_NodeLoss` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func forecastLoss<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ForecastLossRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ForecastLossRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_NodeLoss>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_NodeLoss>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "UpdateNode" method.
@@ -14458,6 +14568,36 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.GetNode.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ForecastLoss" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ForecastLossRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ForecastLossRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_NodeLoss` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func forecastLoss<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ForecastLossRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ForecastLossRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_NodeLoss>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_NodeLoss>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ForecastLoss.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -18282,6 +18422,31 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "ForecastLoss" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ForecastLossRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func forecastLoss<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ForecastLossRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_NodeLoss>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.forecastLoss(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ForecastLossRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_NodeLoss>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "UpdateNode" method.
     ///
     /// - Parameters:
@@ -21510,6 +21675,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.getNode(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ForecastLoss" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func forecastLoss<Result>(
+        _ message: Warren_V1_ForecastLossRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_NodeLoss>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ForecastLossRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.forecastLoss(
             request: request,
             options: options,
             onResponse: handleResponse

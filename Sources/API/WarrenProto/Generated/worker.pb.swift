@@ -29,6 +29,52 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
+package nonisolated enum Warren_V1_MountQueryStep: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case inspect // = 1
+  case writeToken // = 2
+  case findToken // = 3
+  case removeToken // = 4
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .inspect
+    case 2: self = .writeToken
+    case 3: self = .findToken
+    case 4: self = .removeToken
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .inspect: return 1
+    case .writeToken: return 2
+    case .findToken: return 3
+    case .removeToken: return 4
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_MountQueryStep] = [
+    .unspecified,
+    .inspect,
+    .writeToken,
+    .findToken,
+    .removeToken,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_PathState: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -241,9 +287,27 @@ package nonisolated struct Warren_V1_LeaseRequest: Sendable {
 
   package var dataID: String = String()
 
+  /// Only to the standby's node.
+  package var startedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_startedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_startedAt = newValue}
+  }
+  /// Returns true if `startedAt` has been explicitly set.
+  package var hasStartedAt: Bool {self._startedAt != nil}
+  /// Clears the value of `startedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearStartedAt() {self._startedAt = nil}
+
+  /// if set, gives the lease back: the copy of this generation is final
+  package var returnedGeneration: UInt64 = 0
+
+  /// a last copy is about to come
+  package var shuttingDown: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _startedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_LeaseAnswer: Sendable {
@@ -291,12 +355,25 @@ package nonisolated struct Warren_V1_GrantorStatus: Sendable {
   /// the promotion's operation
   package var revokedFor: String = String()
 
+  /// If the primary has given its lease back, and has been granted none since.
+  package var returnedBy: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_returnedBy ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_returnedBy = newValue}
+  }
+  /// Returns true if `returnedBy` has been explicitly set.
+  package var hasReturnedBy: Bool {self._returnedBy != nil}
+  /// Clears the value of `returnedBy`. Subsequent reads from it will return its default value.
+  package mutating func clearReturnedBy() {self._returnedBy = nil}
+
+  package var returnedGeneration: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _remaining: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _silence: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _returnedBy: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_ManagerMessage: Sendable {
@@ -1244,6 +1321,15 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .surveyData(newValue)}
   }
 
+  /// needs feature level 15
+  package var probeMounts: Warren_V1_MountQuery {
+    get {
+      if case .probeMounts(let v)? = _storage._request {return v}
+      return Warren_V1_MountQuery()
+    }
+    set {_uniqueStorage()._request = .probeMounts(newValue)}
+  }
+
   /// its contents are the input
   package var syncFiles: Warren_V1_FileSync {
     get {
@@ -1487,6 +1573,15 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .pruneDownloads(newValue)}
   }
 
+  /// NAME@DIGEST; needs feature level 15; answered with has_spare
+  package var pullSpare: String {
+    get {
+      if case .pullSpare(let v)? = _storage._request {return v}
+      return String()
+    }
+    set {_uniqueStorage()._request = .pullSpare(newValue)}
+  }
+
   /// for calls about an image, when the cluster has one for the image's registry
   package var login: Warren_V1_RegistryLogin {
     get {_storage._login ?? Warren_V1_RegistryLogin()}
@@ -1520,6 +1615,8 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     case restoreVolume(Warren_V1_VolumeOperation)
     case listTrash(Warren_V1_VolumeOperation)
     case surveyData(Warren_V1_SurveyOperation)
+    /// needs feature level 15
+    case probeMounts(Warren_V1_MountQuery)
     /// its contents are the input
     case syncFiles(Warren_V1_FileSync)
     case getSyncBase(Warren_V1_VolumeOperation)
@@ -1567,6 +1664,8 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     case guardReserve(String)
     /// needs feature level 14; answered with pruned
     case pruneDownloads(Bool)
+    /// NAME@DIGEST; needs feature level 15; answered with has_spare
+    case pullSpare(String)
 
   }
 
@@ -1622,10 +1721,16 @@ package nonisolated struct Warren_V1_LogOperation: Sendable {
   fileprivate var _until: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
+/// The fields need feature level 15.
 package nonisolated struct Warren_V1_LoadOperation: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
+
+  package var spare: Bool = false
+
+  /// another node has pulled this spare from its registry
+  package var pulled: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2115,6 +2220,35 @@ package nonisolated struct Warren_V1_PathSwitch: Sendable {
 }
 
 /// Answered with a volume for each directory, also of paths and in the trash, and with the state of each path.
+package nonisolated struct Warren_V1_MountQuery: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var paths: [String] = []
+
+  package var step: Warren_V1_MountQueryStep = .unspecified
+
+  package var token: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_MountAnswer: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// by path, for those at which the step has succeeded
+  package var mounts: Dictionary<String,Warren_V1_NodeMount> = [:]
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Warren_V1_SurveyOperation: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -2346,6 +2480,14 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .path(newValue)}
   }
 
+  package var mounts: Warren_V1_MountAnswer {
+    get {
+      if case .mounts(let v)? = output {return v}
+      return Warren_V1_MountAnswer()
+    }
+    set {output = .mounts(newValue)}
+  }
+
   package var heldTasks: Warren_V1_HeldTasks {
     get {
       if case .heldTasks(let v)? = output {return v}
@@ -2534,6 +2676,15 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .listeningPort(newValue)}
   }
 
+  /// false: the registry cannot be reached
+  package var hasSpare_p: Bool {
+    get {
+      if case .hasSpare_p(let v)? = output {return v}
+      return false
+    }
+    set {output = .hasSpare_p(newValue)}
+  }
+
   /// One of the two is last; without it the operation was cut off.
   package var end: Bool {
     get {
@@ -2567,6 +2718,7 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     /// what the node knows of a directory
     case volume(Warren_V1_Volume)
     case path(Warren_V1_PathReport)
+    case mounts(Warren_V1_MountAnswer)
     case heldTasks(Warren_V1_HeldTasks)
     /// about an imported archive
     case note(String)
@@ -2594,6 +2746,8 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case diskReport(Warren_V1_DiskReport)
     case usageSeries(Warren_V1_UsageSeries)
     case listeningPort(UInt32)
+    /// false: the registry cannot be reached
+    case hasSpare_p(Bool)
     /// One of the two is last; without it the operation was cut off.
     case end(Bool)
     case failure(Warren_V1_SessionError)
@@ -2606,6 +2760,10 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "warren.v1"
+
+nonisolated extension Warren_V1_MountQueryStep: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0MOUNT_QUERY_STEP_UNSPECIFIED\0\u{1}MOUNT_QUERY_STEP_INSPECT\0\u{1}MOUNT_QUERY_STEP_WRITE_TOKEN\0\u{1}MOUNT_QUERY_STEP_FIND_TOKEN\0\u{1}MOUNT_QUERY_STEP_REMOVE_TOKEN\0")
+}
 
 nonisolated extension Warren_V1_PathState: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PATH_STATE_UNSPECIFIED\0\u{1}PATH_STATE_MISSING\0\u{1}PATH_STATE_EMPTY\0\u{1}PATH_STATE_HAS_CONTENT\0")
@@ -2898,7 +3056,7 @@ nonisolated extension Warren_V1_LeaseRequests: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LeaseRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}task_id\0\u{3}data_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}task_id\0\u{3}data_id\0\u{3}started_at\0\u{3}returned_generation\0\u{3}shutting_down\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2910,12 +3068,19 @@ nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtob
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.dataID) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._startedAt) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.returnedGeneration) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.shuttingDown) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.groupID.isEmpty {
       try visitor.visitSingularStringField(value: self.groupID, fieldNumber: 1)
     }
@@ -2928,6 +3093,15 @@ nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtob
     if !self.dataID.isEmpty {
       try visitor.visitSingularStringField(value: self.dataID, fieldNumber: 4)
     }
+    try { if let v = self._startedAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if self.returnedGeneration != 0 {
+      try visitor.visitSingularUInt64Field(value: self.returnedGeneration, fieldNumber: 6)
+    }
+    if self.shuttingDown != false {
+      try visitor.visitSingularBoolField(value: self.shuttingDown, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2936,6 +3110,9 @@ nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtob
     if lhs.epoch != rhs.epoch {return false}
     if lhs.taskID != rhs.taskID {return false}
     if lhs.dataID != rhs.dataID {return false}
+    if lhs._startedAt != rhs._startedAt {return false}
+    if lhs.returnedGeneration != rhs.returnedGeneration {return false}
+    if lhs.shuttingDown != rhs.shuttingDown {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2978,7 +3155,7 @@ nonisolated extension Warren_V1_LeaseAnswer: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_GrantorStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GrantorStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}remaining\0\u{1}silence\0\u{3}heard_primary\0\u{3}revoked_for\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}remaining\0\u{1}silence\0\u{3}heard_primary\0\u{3}revoked_for\0\u{3}returned_by\0\u{3}returned_generation\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2990,6 +3167,8 @@ nonisolated extension Warren_V1_GrantorStatus: SwiftProtobuf.Message, SwiftProto
       case 2: try { try decoder.decodeSingularMessageField(value: &self._silence) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.heardPrimary) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.revokedFor) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._returnedBy) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.returnedGeneration) }()
       default: break
       }
     }
@@ -3012,6 +3191,12 @@ nonisolated extension Warren_V1_GrantorStatus: SwiftProtobuf.Message, SwiftProto
     if !self.revokedFor.isEmpty {
       try visitor.visitSingularStringField(value: self.revokedFor, fieldNumber: 4)
     }
+    try { if let v = self._returnedBy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if self.returnedGeneration != 0 {
+      try visitor.visitSingularUInt64Field(value: self.returnedGeneration, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3020,6 +3205,8 @@ nonisolated extension Warren_V1_GrantorStatus: SwiftProtobuf.Message, SwiftProto
     if lhs._silence != rhs._silence {return false}
     if lhs.heardPrimary != rhs.heardPrimary {return false}
     if lhs.revokedFor != rhs.revokedFor {return false}
+    if lhs._returnedBy != rhs._returnedBy {return false}
+    if lhs.returnedGeneration != rhs.returnedGeneration {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4439,7 +4626,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0\u{4}\u{a}measure_disks\0\u{4}\u{5}list_listeners\0\u{3}guard_reserve\0\u{3}list_usage_history\0\u{4}\u{3}prune_downloads\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{3}probe_mounts\0\u{4}\u{9}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0\u{4}\u{a}measure_disks\0\u{4}\u{5}list_listeners\0\u{3}guard_reserve\0\u{3}list_usage_history\0\u{4}\u{3}prune_downloads\0\u{4}\u{f}pull_spare\0")
 
   fileprivate class _StorageClass {
     var _number: UInt64 = 0
@@ -4710,6 +4897,19 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           if let v = v {
             if hadOneofValue {try decoder.handleConflictingOneOf()}
             _storage._request = .surveyData(v)
+          }
+        }()
+        case 21: try {
+          var v: Warren_V1_MountQuery?
+          var hadOneofValue = false
+          if let current = _storage._request {
+            hadOneofValue = true
+            if case .probeMounts(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._request = .probeMounts(v)
           }
         }()
         case 30: try {
@@ -5036,6 +5236,14 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
             _storage._request = .pruneDownloads(v)
           }
         }()
+        case 195: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._request != nil {try decoder.handleConflictingOneOf()}
+            _storage._request = .pullSpare(v)
+          }
+        }()
         default: break
         }
       }
@@ -5129,6 +5337,10 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
       case .surveyData?: try {
         guard case .surveyData(let v)? = _storage._request else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+      }()
+      case .probeMounts?: try {
+        guard case .probeMounts(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
       }()
       case .syncFiles?: try {
         guard case .syncFiles(let v)? = _storage._request else { preconditionFailure() }
@@ -5242,6 +5454,10 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
         guard case .pruneDownloads(let v)? = _storage._request else { preconditionFailure() }
         try visitor.visitSingularBoolField(value: v, fieldNumber: 180)
       }()
+      case .pullSpare?: try {
+        guard case .pullSpare(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 195)
+      }()
       default: break
       }
     }
@@ -5326,18 +5542,34 @@ nonisolated extension Warren_V1_LogOperation: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_LoadOperation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LoadOperation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spare\0\u{1}pulled\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.spare) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.pulled) }()
+      default: break
+      }
+    }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.spare != false {
+      try visitor.visitSingularBoolField(value: self.spare, fieldNumber: 1)
+    }
+    if self.pulled != false {
+      try visitor.visitSingularBoolField(value: self.pulled, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_LoadOperation, rhs: Warren_V1_LoadOperation) -> Bool {
+    if lhs.spare != rhs.spare {return false}
+    if lhs.pulled != rhs.pulled {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6109,6 +6341,76 @@ nonisolated extension Warren_V1_PathSwitch.Step: SwiftProtobuf._ProtoNameProvidi
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0STEP_UNSPECIFIED\0\u{1}STEP_INSTALL\0\u{1}STEP_UNDO\0\u{1}STEP_FINISH\0")
 }
 
+nonisolated extension Warren_V1_MountQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".MountQuery"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}paths\0\u{1}step\0\u{1}token\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.paths) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.step) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.token) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.paths.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.paths, fieldNumber: 1)
+    }
+    if self.step != .unspecified {
+      try visitor.visitSingularEnumField(value: self.step, fieldNumber: 2)
+    }
+    if !self.token.isEmpty {
+      try visitor.visitSingularStringField(value: self.token, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_MountQuery, rhs: Warren_V1_MountQuery) -> Bool {
+    if lhs.paths != rhs.paths {return false}
+    if lhs.step != rhs.step {return false}
+    if lhs.token != rhs.token {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_MountAnswer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".MountAnswer"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mounts\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_NodeMount>.self, value: &self.mounts) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.mounts.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_NodeMount>.self, value: self.mounts, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_MountAnswer, rhs: Warren_V1_MountAnswer) -> Bool {
+    if lhs.mounts != rhs.mounts {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Warren_V1_SurveyOperation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SurveyOperation"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}paths\0\u{3}with_tasks\0")
@@ -6361,7 +6663,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{3}has_platform\0\u{4}\u{4}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}\u{1e}held_tasks\0\u{4}\u{a}address_probe\0\u{4}\u{a}disk_report\0\u{4}\u{5}listening_port\0\u{4}\u{2}usage_series\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{3}has_platform\0\u{4}\u{4}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}\u{1e}held_tasks\0\u{4}\u{a}address_probe\0\u{4}\u{a}disk_report\0\u{4}\u{5}listening_port\0\u{4}\u{2}usage_series\0\u{4}\u{12}has_spare\0\u{1}mounts\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6779,6 +7081,27 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .usageSeries(v)
         }
       }()
+      case 195: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.output != nil {try decoder.handleConflictingOneOf()}
+          self.output = .hasSpare_p(v)
+        }
+      }()
+      case 196: try {
+        var v: Warren_V1_MountAnswer?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .mounts(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .mounts(v)
+        }
+      }()
       default: break
       }
     }
@@ -6929,6 +7252,14 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .usageSeries?: try {
       guard case .usageSeries(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 177)
+    }()
+    case .hasSpare_p?: try {
+      guard case .hasSpare_p(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 195)
+    }()
+    case .mounts?: try {
+      guard case .mounts(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 196)
     }()
     case nil: break
     }

@@ -7,7 +7,7 @@ import Takeover
 import WarrenAPI
 import WarrenProto
 
-/// The steps that `apply`, `stack deploy` and `stack follow` share: check, build, deploy and print.
+/// The steps that `apply` and `stack deploy` share: check, build, deploy and print.
 enum DeployRun {
   /// - Parameter format: nil for text.
   static func run(
@@ -41,11 +41,7 @@ enum DeployRun {
       let response = try await deployment.deploy(request)
       try printData(of: response)
       var report = DeployReport(client: client, options: options, waits: waits, isText: isText)
-      if response.previousDeploy != 0 { report.wayBack = stack.map { "warren stack rollback \($0)" } }
-      if isText { DeployReport.printChanges(response.changes) }
-      report.printServices(response.results)
-      try await report.finish(
-        response.results, findings: .init(wire: response.findings), operation: response.operationID)
+      try await report.finish(response, ofStack: stack)
     }
   }
 }

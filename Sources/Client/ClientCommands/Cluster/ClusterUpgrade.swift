@@ -11,7 +11,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "upgrade", abstract: "Upgrade the nodes through SSH, one at a time.",
     discussion: example(
-      "warren cluster upgrade --package warren_0.7.0_amd64.deb", "warren cluster upgrade me@m1 me@m2 me@m3",
+      "warren cluster upgrade --package warren_0.8.0_amd64.deb", "warren cluster upgrade me@m1 me@m2 me@m3",
       note: "It first backs up the cluster's state. Containers keep running. If it is interrupted, run it again."))
 
   @Argument(help: "How SSH reaches nodes that the context does not know (default: at their addresses).")

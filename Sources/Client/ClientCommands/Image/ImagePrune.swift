@@ -11,7 +11,7 @@ struct ImagePrune: AsyncParsableCommand {
     commandName: "prune", abstract: "Remove the images that no service, job or rollback needs.",
     discussion: example(
       "warren image prune --dry-run", "warren image prune --node edge-3",
-      note: "With --node it also removes a loaded image that no task there uses, if another node has a copy."))
+      note: "With --node it also removes a loaded image that no task there uses, if enough other nodes have it."))
 
   @Option(help: ArgumentHelp("Only on this node (default: all nodes).", valueName: "id"), completion: .nodeNames)
   var node: String?

@@ -11,7 +11,7 @@ struct NodeDrain: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "drain", abstract: "Move a node's tasks to other nodes, and place no new ones there.",
     discussion: example(
-      "warren node drain edge-3", "warren node drain edge-3 --deadline 1m",
+      "warren node drain edge-3", "warren node drain edge-3 --dry-run", "warren node drain edge-3 --deadline 1m",
       note: "Where possible a task runs until its replacement does. 'warren node activate' ends the drain. "
         + "The managers finish it without this command; run it again to follow. "
         + "Ctrl-C cancels it only while volumes move."))
@@ -21,6 +21,7 @@ struct NodeDrain: AsyncParsableCommand {
   var deadline: Duration?
   @Flag(help: "First move its volumes to other nodes. Without this, tasks whose data is here stay and keep running.")
   var moveVolumes = false
+  @Flag(help: "Only show what would move, stay or stop.") var dryRun = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var format: OutputOptions
@@ -29,6 +30,8 @@ struct NodeDrain: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
+      if dryRun { return try await preview(client) }
+      await warnOfStops(client)
       let serviceWait = moveVolumes ? try await waiting.serviceWait(client, options.settings) : nil
       var findings: [Finding] = []
       if moveVolumes {
@@ -41,14 +44,34 @@ struct NodeDrain: AsyncParsableCommand {
       let node = moveVolumes ? try await client.node(id, options.callOptions) : try await setDraining(client)
       let movedVolumes = findings.filter { $0.kind == .moved }.map(\.object.name)
       if !movedVolumes.isEmpty { try await serviceWait?.forUsers(ofVolumes: movedVolumes) }
-      if !waiting.detach { try await wait(for: node.id, client) }
+      let isDrained = waiting.detach ? false : try await wait(for: node, client)
       let reasons = Dictionary(findings.filter { $0.kind == .kept }.map { ($0.object.name, $0.text) }) { $1 }
       try await sayWhatStays(on: node.id, reasons, client)
+      if !waiting.detach, let stopped = try? await client.status(options.callOptions).drainedServices, !stopped.isEmpty
+      {
+        Terminal.warn("the drain has stopped \(stopped.abridgedList); to undo it: warren node activate \(node.id)")
+      }
       if let warning = try await client.clusterNodes(options.callOptions).quorumWarning(forRebootOf: NodeID(node.id)) {
         Terminal.warn(warning)
       }
-      let text = waiting.detach ? "✓ Node is draining: \(node.id)\n" : "✓ Node drained: \(node.id)\n"
+      let text = isDrained ? "✓ Node drained: \(node.id)\n" : "✓ Node is draining: \(node.id)\n"
       try format.print(node, id: node.id, text: text)
+    }
+  }
+
+  private func preview(_ client: WarrenClient) async throws {
+    let loss = try await client.loss(of: id, isDrain: true, options.callOptions)
+    try format.print(loss, id: loss.nodeID, text: LossText.render(loss, event: "is drained", inFull: false))
+    if moveVolumes, !loss.names(with: .stays).isEmpty {
+      Terminal.note("note: this is the drain without --move-volumes, which moves what stays where a node can take it")
+    }
+  }
+
+  /// A drain goes on without a forecast, which a node that is down or an older manager does not give.
+  private func warnOfStops(_ client: WarrenClient) async {
+    let effects = (try? await client.loss(of: id, isDrain: true, options.callOptions).effects) ?? []
+    for effect in effects where effect.outcome == .stops && effect.kind != "host" {
+      Terminal.safeNote("warning: the drain will stop \(effect.name): \(effect.reason)")
     }
   }
 
@@ -84,11 +107,19 @@ struct NodeDrain: AsyncParsableCommand {
     return try await client.call { try await $0.updateNode(request, options: options.callOptions) }.node
   }
 
-  private func wait(for node: String, _ client: WarrenClient) async throws {
-    let tasks = try await client.allTasks(service: "", node: node, currentOnly: false, options.callOptions)
-    let timeout = options.settings.timeout ?? Self.patience(grace, tasks)
-    let stopped = WarrenError(.cancelled, "stopped waiting; \(node) is still draining; see: warren task list")
-    try await untilInterrupted(with: stopped) { try await client.showDrain(of: node, timeout: timeout) }
+  /// - Returns: false if the node is down, and has tasks that no other node has taken.
+  private func wait(for node: Warren_V1_Node, _ client: WarrenClient) async throws -> Bool {
+    let tasks = try await client.allTasks(service: "", node: node.id, currentOnly: false, options.callOptions)
+    let timeout = node.state == .down ? .seconds(10) : options.settings.timeout ?? Self.patience(grace, tasks)
+    let stopped = WarrenError(.cancelled, "stopped waiting; \(node.id) is still draining; see: warren task list")
+    do {
+      try await untilInterrupted(with: stopped) { try await client.showDrain(of: node.id, timeout: timeout) }
+      return true
+    } catch let error as WarrenError where error.code == .deadlineExceeded && node.state == .down {
+      Terminal.note(
+        "note: node \(node.id) is down; its other tasks move when a node can take them, or end at the deadline")
+      return false
+    }
   }
 
   private func sayWhatStays(on node: String, _ reasons: [String: String], _ client: WarrenClient) async throws {
@@ -96,7 +127,7 @@ struct NodeDrain: AsyncParsableCommand {
     for task in tasks where task.isPinned && !task.status.state.isTerminal {
       Terminal.note("note: \(task.displayName) stays and keeps running, because \(task.pinnedData) is on \(node)")
     }
-    for volume in try await client.volumesIfAny(options.callOptions) where volume.nodeID == node {
+    for volume in try await client.volumesIfAny(options.callOptions) where volume.nodeID == node && !volume.hasShared {
       Terminal.safeNote("note: " + (reasons[volume.name] ?? "volume \(volume.name) stays; --move-volumes moves it"))
     }
   }
@@ -111,10 +142,9 @@ struct NodeDrain: AsyncParsableCommand {
 extension [ClusterNode] {
   /// Returns a warning if the managers would lose their quorum while this node is off. A reboot often follows a drain.
   func quorumWarning(forRebootOf id: NodeID) -> String? {
-    let managers = filter(\.holdsLog)
-    guard managers.contains(where: { $0.id == id }) else { return nil }
-    let absent = managers.filter { $0.id != id && ($0.state != .ready || $0.isRebooting) }.map(\.id.rawValue).sorted()
-    guard managers.count - absent.count - 1 <= managers.count / 2 else { return nil }
+    if keepsQuorum(without: id) { return nil }
+    let absent = filter { $0.holdsLog && $0.id != id && ($0.state != .ready || $0.isRebooting) }.map(\.id.rawValue)
+      .sorted()
     let names = absent.joined(separator: ", ")
     let advice = absent.isEmpty ? "three managers would avoid that" : "bring back \(names) first"
     return "while \(id) is off, the managers have no quorum: containers keep running, but nothing can be changed or "

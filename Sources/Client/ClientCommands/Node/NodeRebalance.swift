@@ -16,12 +16,29 @@ struct NodeRebalance: AsyncParsableCommand {
   @Flag(help: "Show what would move, and change nothing.") var dryRun = false
   @Flag(help: "Also move the only replica of a Compose service, as a drain does. Its files outside volumes are lost.")
   var singleReplicas = false
+  @Flag(inversion: .prefixedNo, help: "Move nothing now, but set whether replicas spread again after a node returns.")
+  var automatic: Bool?
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
+  func validate() throws {
+    guard automatic != nil, dryRun || singleReplicas else { return }
+    throw ValidationError("--automatic and --no-automatic only change a setting; leave out the other options")
+  }
+
+  private func set(automatic: Bool, _ client: WarrenClient) async throws {
+    // An older manager would ignore the field, and move tasks.
+    try await client.require(.survival, options.callOptions)
+    let response = try await client.call(needing: .survival) {
+      try await $0.rebalance(.with { $0.automatic = automatic }, options: options.callOptions)
+    }
+    try format.print(response, id: "", text: "✓ Automatic rebalancing is \(automatic ? "on" : "off")\n")
+  }
+
   func run() async throws {
     try await options.withClient { client in
+      if let automatic { return try await set(automatic: automatic, client) }
       if !dryRun, !waiting.detach { try await client.require(.verification, options.callOptions) }
       if singleReplicas { try await client.require(.operability, options.callOptions) }
       let request = Warren_V1_RebalanceRequest.with {
@@ -39,6 +56,9 @@ struct NodeRebalance: AsyncParsableCommand {
         lines.append("To move those too, losing their files outside volumes: warren node rebalance --single-replicas\n")
       }
       if lines.isEmpty, response.services.isEmpty { lines = ["No task that may move has a better node.\n"] }
+      if dryRun, !response.automatic, (try? await client.require(.survival, options.callOptions)) != nil {
+        lines.append("Automatic rebalancing is off; to turn it on: warren node rebalance --automatic\n")
+      }
       try format.print(response, id: response.moves.map(\.taskID).joined(separator: "\n"), text: lines.joined())
       if dryRun || waiting.detach { return }
       try await VerdictWait(rolling: response.services.map { ApplyResult(service: $0) }, client, options.settings).wait

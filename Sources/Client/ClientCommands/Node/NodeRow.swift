@@ -6,7 +6,9 @@ import WarrenAPI
 import WarrenProto
 
 struct NodeRow: ListDisplayable {
-  static let header = ["ID", "ROLE", "STATUS", "CPU", "MEMORY", "AVAILABILITY", "VERSION", "RUNTIME", "MESSAGE"]
+  static let header = [
+    "ID", "ROLE", "STATUS", "CPU", "MEMORY", "AVAILABILITY", "VERSION", "RUNTIME", "RESERVED", "MESSAGE",
+  ]
   static let emptyText = "No nodes found"
 
   let node: Warren_V1_Node
@@ -19,6 +21,7 @@ struct NodeRow: ListDisplayable {
       node.id, node.roleWords, node.statusWord, CPUCount.text(resources.nanoCpus),
       ByteCount.text(resources.memoryBytes),
       node.availability == .drain ? "drain" : "active", node.description_p.warrenVersion.orDash, runtime.orDash,
+      node.hasReserved ? "\(ByteCount.text(node.reserved.memoryBytes))/\(ByteCount.text(resources.memoryBytes))" : "-",
       node.explanation,
     ]
   }
@@ -32,7 +35,8 @@ extension Warren_V1_Node {
       return restartsForRole ? "is changing its role" : "is being upgraded"
     }
     let network = networkProblem.isEmpty ? "" : "outside the cluster network: \(networkProblem)"
-    return ([clockProblem] + (message.isEmpty ? [runtimeProblem, diskPressure, network] : [message])).filter {
+    let stall = faults.disks.first { $0.state == .stalled }.map { "its disk at \($0.directory) has stalled" } ?? ""
+    return ([clockProblem] + (message.isEmpty ? [stall, runtimeProblem, diskPressure, network] : [message])).filter {
       !$0.isEmpty
     }.joined(separator: "; ")
   }

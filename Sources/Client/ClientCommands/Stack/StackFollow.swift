@@ -10,9 +10,10 @@ struct StackFollow: AsyncParsableCommand {
     discussion: example(
       "warren stack follow /srv/apps --dry-run", "sudo warren stack follow /srv/apps --enable --rehearse",
       "warren stack follow /srv/apps --wrap 'sops exec-env secrets.env'",
-      note: "A pass runs as the checkout's owner. It fetches, merges fast-forward, and deploys the changed stacks that "
-        + "were once deployed by hand from there. It keeps the --rehearse and --wrap of --enable. "
-        + "Whoever can push to the branch is root on every node."))
+      note:
+        "A pass runs as the checkout's owner. It fetches, and deploys the changed stacks that were once deployed by "
+        + "hand from there. A stack's files change only with its deploy. A pass keeps the --rehearse, --wrap and "
+        + "--wrap-stack of --enable. Whoever can push to the branch is root on every node."))
 
   @Argument(help: ArgumentHelp("The top of the checkout.", valueName: "dir"), completion: .directory)
   var directory: String
@@ -27,18 +28,32 @@ struct StackFollow: AsyncParsableCommand {
   )
   var wrap: String?
   @Option(
-    help: ArgumentHelp("Deploy this stack without a rehearsal, even if its commit has failed.", valueName: "stack"))
+    help: ArgumentHelp(
+      "Like --wrap, for one stack; an empty command means none. Repeatable.", valueName: "stack=command"))
+  var wrapStack: [String] = []
+  @Option(
+    help: ArgumentHelp(
+      "End this stack's wait, and keep the files that are replaced. If it does not wait, deploy it without a rehearsal.",
+      valueName: "stack"))
   var deploy: String?
+  @Option(help: ArgumentHelp("Try this stack's commit again now, with all checks.", valueName: "stack"))
+  var retry: String?
   @Flag(help: "Fetch, and show which commits and stacks a pass would take.") var dryRun = false
-  // A pass runs each of its deploys with this option, in a process under the wrapper.
+  // A pass runs each of its deploys with these options, in a process under the wrapper.
   @Option(help: .private) var only: String?
+  @Option(help: .private) var job = ""
   @OptionGroup var options: GlobalOptions
 
   func validate() throws {
     if [enable, disable, dryRun].count(where: \.self) > 1 {
       throw ValidationError("--enable, --disable and --dry-run exclude each other")
     }
-    if deploy != nil, enable || disable { throw ValidationError("--deploy is for one pass; leave it out") }
+    if deploy ?? retry != nil, enable || disable {
+      throw ValidationError("--deploy and --retry are for one pass; leave them out")
+    }
+    if wrapStack.contains(where: { !$0.contains("=") || $0.hasPrefix("=") || $0.contains(where: \.isNewline) }) {
+      throw ValidationError("--wrap-stack needs STACK=COMMAND, on one line")
+    }
     if let every {
       guard enable else { throw ValidationError("--every needs --enable") }
       guard (Duration.seconds(60)...(.seconds(86_400))).contains(every) else {
@@ -58,12 +73,12 @@ struct StackFollow: AsyncParsableCommand {
     let checkout = try Checkout(directory)
     var following = FollowOptions(rehearses: rehearse, wrapper: wrap, client: settings)
     following.forcedStack = deploy
+    following.retriedStack = retry
+    following.stackWrappers = Dictionary(wrapStack.map(\.keyAndValue)) { $1 }
     try await options.withClient { [following] client in
       if enable { return try await FollowTimer.enable(checkout, every: every ?? .seconds(300), following, client) }
       guard let only else { return try await FollowPass(checkout, following, isDryRun: dryRun, client).run() }
-      try await FollowDeploy(checkout, following, client).run(stack: only) { request in
-        try await DeployRun.run(request, waits: true, settings, nil)
-      }
+      try await FollowDeploy(checkout, following, client).run(stack: only, job: job)
     }
   }
 }

@@ -43,12 +43,13 @@ struct DfCommand: AsyncParsableCommand {
 
   /// What Warren's builds hold on this machine. Podman and Buildah share one store.
   private func buildsText() async -> String {
-    guard let store = BuildahStore.installed.first, let usage = try? await store.usage(), !usage.isEmpty else {
+    guard let store = BuildahStore.existing.first, let usage = try? await store.usage(), !usage.isEmpty else {
       return ""
     }
-    let total = ByteCount.text(usage.map(\.bytes).reduce(0, +))
+    let bytes = try? await store.bytesOnDisk(within: timeLimit ?? DiskQuery.defaultTimeLimit)
+    let total = bytes.map { "uses \(ByteCount.text($0))" } ?? "was not measured"
     let rows = usage.prefix(all ? .max : Self.shownPerKind).map { [$0.repository, ByteCount.text($0.bytes)] }
-    return "\nthis machine: at most \(total) of builds in \(store.program)'s store; 'warren image prune' removes them\n"
+    return "\nthis machine: \(store.program)'s store \(total); 'warren image prune' removes these builds from it\n"
       + TextTable.render(header: ["BUILD", "SIZE"], rows: rows, bold: Terminal.Stream.output.takesStyles)
   }
 

@@ -11,11 +11,13 @@ enum StatusText {
   private static let mostInFull = 5
   private static let mostInBrief = 10
   private static let mostIncidents = 5
+  private static let mostLosses = 3
 
   static func render(_ status: Warren_V1_GetStatusResponse, all: Bool) -> String {
     let size = "\(counted(status.nodes, "node")), \(counted(status.services, "service"))"
     let total = status.conditions.count + Int(status.omitted)
-    var lines = [status.healthy ? "✓ Healthy: \(size)" : "✗ \(counted(total, "condition")): \(size)"]
+    let stopped = status.drainedServices.isEmpty ? "" : ", of which a drain has stopped \(status.drainedServices.count)"
+    var lines = [status.healthy ? "✓ Healthy: \(size)\(stopped)" : "✗ \(counted(total, "condition")): \(size)"]
     let shown = status.conditions.prefix(all ? total : mostInBrief)
     let isFull = all || total <= mostInFull
     let indent = String(repeating: " ", count: 10)
@@ -40,7 +42,13 @@ enum StatusText {
       let nodes = status.drainedNodes.joined(separator: ", ")
       lines.append("Drained: \(nodes); to take tasks again: warren node activate \(first)")
     }
+    if !status.drainedServices.isEmpty { lines.append("Stopped by a drain: \(status.drainedServices.abridgedList)") }
+    if !status.skippedStacks.isEmpty {
+      let stacks = status.skippedStacks.map { "\($0.name) (\($0.follow.trimmingPrefix("skipped: ")))" }
+      lines.append("Not deployed from git: \(stacks.abridgedList)")
+    }
     lines += status.silences.map { "Silenced: \(describe($0))" }
+    if status.hasForecast { lines += losses(status.forecast, inFull: all || total == 0) }
     lines += gaps(status.gaps, inFull: all || total == 0)
     return lines.map { TextTable.singleLine($0) + "\n" }.joined()
   }
@@ -60,6 +68,21 @@ enum StatusText {
     return
       "Last day: \(texts.joined(separator: ", "))\(more); "
       + "see 'warren events --notable --since 24h' and 'warren stats --since 24h'"
+  }
+
+  /// Formats what the loss of each node would stop. Unless `inFull` is set, it names only the nodes.
+  private static func losses(_ forecast: Warren_V1_LossSummary, inFull: Bool) -> [String] {
+    let see = "see: warren node losses"
+    if forecast.losses.isEmpty { return forecast.outdated ? ["The forecast of losses is outdated; \(see)"] : [] }
+    let age = forecast.outdated ? " (outdated)" : ""
+    guard inFull else { return ["Not to be lost\(age): \(forecast.losses.map(\.nodeID).abridgedList); \(see)"] }
+    let lines = forecast.losses.prefix(mostLosses).map { loss in
+      let harms = [(loss.names(with: .stops), "stop"), (loss.names(with: .startsEmpty), "start without data")]
+      let texts = harms.filter { !$0.0.isEmpty }.map { "\($0.abridged(to: 4)) would \($1)" }
+      return "  \(loss.nodeID): \(texts.joined(separator: "; "))"
+    }
+    let more = forecast.losses.count + Int(forecast.omitted) - lines.count
+    return ["If a node is lost\(age); \(see)"] + lines + (more > 0 ? ["  and \(counted(more, "more node"))"] : [])
   }
 
   /// Formats the "Not protected" section. Unless `inFull` is set, it shows only a count, to save space on the screen.

@@ -14,7 +14,10 @@ struct StandbyOptions: ParsableArguments {
   var standbyNode: String?
   @Option(durationHelp: "How often changes are copied (default: 1m).")
   var every: Duration?
-  @Option(help: ArgumentHelp("With auto, the standby takes over unattended (default: manual).", valueName: "mode"))
+  @Option(
+    help: ArgumentHelp(
+      "With auto, the standby takes over unattended, but \(StandbyPolicy.leaseCost) (default: manual).",
+      valueName: "mode"))
   var failover: Failover?
   @Option(durationHelp: "An older standby never takes over unattended (default: 15m).")
   var maxLoss: Duration?

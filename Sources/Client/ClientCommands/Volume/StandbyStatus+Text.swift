@@ -34,6 +34,13 @@ extension Warren_V1_StandbyStatus {
     return failoverObstacle.isEmpty ? nil : "could not fail over: \(failoverObstacle)"
   }
 
+  /// Like `details`, for shared storage, of which nothing is copied.
+  var detailsWithoutCopy: [(String, String)] {
+    if state.isEmpty { return [] }
+    let mode = policy.failover == .auto ? "auto" : "manual, which does not stop the old writers"
+    return [("Standby", "\(nodeID.isEmpty ? "on no node yet" : "on \(nodeID)"), without a copy"), ("Failover", mode)]
+  }
+
   /// The labels and values that describe the standby; empty if the volume has none.
   var details: [(String, String)] {
     if state.isEmpty { return [] }

@@ -27,11 +27,17 @@ struct VolumeFailover: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       let plan = try await client.startFailover(ofVolume: name, confirmed: nil, options.callOptions)
-      let lines = Self.describe(plan).map(TextTable.singleLine)
+      // This lookup only chooses the wording, so its failure must not hold up a failover.
+      let isShared = (try? await client.volume(name, options.callOptions))?.hasShared == true
+      let lines = Self.describe(plan, isShared: isShared).map(TextTable.singleLine)
       if dryRun { return try format.print(plan, id: name, text: lines.map { "\($0)\n" }.joined()) }
       let serviceWait = try await waiting.serviceWait(client, options.settings)
       for line in lines { Terminal.note(line) }
-      if plan.hasAge { try confirmation.require("Fail over, and lose those writes?") }
+      if plan.hasAge {
+        try confirmation.require("Fail over, and lose those writes?")
+      } else if !plan.warnings.isEmpty {
+        try confirmation.require("Fail over anyway?")
+      }
       let start = { () async throws -> Warren_V1_Operation in
         if plan.hasOperation { return plan.operation }
         return try await client.startFailover(ofVolume: name, confirmed: plan.failover, options.callOptions).operation
@@ -51,9 +57,18 @@ struct VolumeFailover: AsyncParsableCommand {
     }
   }
 
-  private static func describe(_ plan: Warren_V1_StartFailoverResponse) -> [String] {
+  private static func describe(_ plan: Warren_V1_StartFailoverResponse, isShared: Bool) -> [String] {
     let route = "\(plan.volumes.joined(separator: ", ")) from node \(plan.fromNodeID) to node \(plan.toNodeID)"
     if plan.hasOperation { return ["A failover of \(route) is under way."] }
+    if plan.failover.lossless, isShared {
+      let cause = plan.primaryFault.isEmpty ? "is down" : plan.primaryFault
+      return ["Failover of \(route), because \(plan.fromNodeID) \(cause). Both nodes have the same files."]
+        + plan.warnings
+    }
+    if plan.failover.lossless {
+      return ["Failover of \(route), because \(plan.fromNodeID) has shut down. The standby has all writes."]
+        + plan.warnings
+    }
     guard plan.hasAge else { return ["Switchover of \(route): its services restart, and nothing is lost."] }
     let time = TimeText.wholeSeconds(plan.failover.dataTime)
     let age = DurationText.format(Duration(wire: plan.age))

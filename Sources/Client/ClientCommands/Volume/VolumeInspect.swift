@@ -23,6 +23,7 @@ struct VolumeInspect: AsyncParsableCommand {
       ("Last users", row.lastUsers), ("Path", volume.path), ("Origin", row.origin), ("Size", row.size),
       ("Note", row.note),
     ]
-    try format.print(volume, id: volume.id, head: head + volume.standbyStatus.details)
+    let standby = volume.hasShared ? volume.standbyStatus.detailsWithoutCopy : volume.standbyStatus.details
+    try format.print(volume, id: volume.id, head: head + standby)
   }
 }

@@ -21,7 +21,14 @@ struct VolumeRelease: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       let volume = try await client.volume(name, options.callOptions)
-      if !volume.path.isEmpty, volume.hold == .lost {
+      if volume.hasShared, volume.hold != .lost, !volume.nodeID.isEmpty,
+        (try? await client.node(volume.nodeID, options.callOptions))?.state != .ready
+      {
+        try confirmation.require(
+          "Start the writers of \(volume.name) on another node? "
+            + "Unless node \(volume.nodeID) is off, its own still write."
+        )
+      } else if !volume.path.isEmpty, volume.hold == .lost {
         try confirmation.require("Stop waiting for the data of \(volume.path), and use whatever that path holds?")
       } else if !volume.path.isEmpty {
         try confirmation.require(
@@ -35,9 +42,13 @@ struct VolumeRelease: AsyncParsableCommand {
         $0.requestID = newRequestID()
       }
       let answer = try await client.call { try await $0.releaseVolume(request, options: options.callOptions) }
-      try [Finding](wire: answer.findings).printAboutData()
+      let findings = try [Finding](wire: answer.findings)
+      findings.printAboutData()
       let isKept = volume.path.isEmpty || volume.hold == .lost
-      let text = isKept ? "✓ Volume released: \(volume.name)\n" : volume.forgottenText
+      var text = isKept ? "✓ Volume released: \(volume.name)\n" : volume.forgottenText
+      if let move = findings.first(where: { $0.kind == .moved }) {
+        text = "✓ \(TextTable.singleLine(move.text.capitalizedFirst))\n"
+      }
       try format.print(answer.volume, id: volume.id, text: text)
     }
   }

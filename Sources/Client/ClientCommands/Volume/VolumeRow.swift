@@ -28,8 +28,15 @@ struct VolumeRow: ListDisplayable {
     if volume.missing { return "its data is missing on its node" + (pathNote.map { "; \($0)" } ?? "") }
     if volume.hasTransfer { return "being \(volume.transfer.action)" }
     if volume.hasSuperseded {
+      if volume.disposal != .unspecified {
+        return "earlier copy of \(volume.superseded.volumeName); it goes to the trash"
+      }
       let since = TimeText.wholeSeconds(volume.superseded.dataTime)
       return "superseded data of \(volume.superseded.volumeName), with its writes after \(since)"
+    }
+    if !volume.shared.mounts.isEmpty {
+      let sharing = "shared by \(volume.shared.mounts.keys.sorted().abridgedList)"
+      return [volume.standbyStatus.note, sharing].compactMap(\.self).joined(separator: "; ")
     }
     if let standby = volume.standbyStatus.note { return standby + (pathNote.map { "; \($0)" } ?? "") }
     if let pathNote { return pathNote }

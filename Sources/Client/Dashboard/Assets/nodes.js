@@ -73,6 +73,38 @@ function shares(node, all) {
   return section('Used by', table(['Stack', 'CPU', 'Memory', 'Network', 'Disk traffic'], rows));
 }
 
+const verdicts = {
+  serves: ['good', 'keeps serving'],
+  moves: ['good', 'starts elsewhere'],
+  'fails-over': ['warn', 'fails over'],
+  'starts-empty': ['warn', 'starts without its data'],
+  stops: ['bad', 'stops'],
+};
+
+/** What the loss of the node would do. What it would not touch is only counted. */
+function loss({ keepsQuorum, effects = [] }) {
+  const touched = effects.filter(({ verdict, reason, awaits }) => verdict !== 'serves' || reason || awaits);
+  const rows = touched.map(({ kind, name, verdict, reason, advice, awaits, writesAtStake }) => {
+    const details = [
+      reason,
+      writesAtStake && `about ${writesAtStake} of writes are at stake`,
+      awaits && `it depends on ${awaits.join(', ')}, which would stop`,
+    ];
+    return [
+      ['service', 'job'].includes(kind) ? link('service', name) : name,
+      badge(verdicts[verdict] ?? ['bad', verdict]),
+      [details.filter(Boolean).join('; '), advice && h('div', null, h('small', null, `Next: ${advice}`))],
+    ];
+  });
+  const untouched = effects.length - touched.length;
+  return section(
+    'If this node is lost',
+    !keepsQuorum && h('p', null, 'The managers then have no quorum: nothing can be changed or replaced.'),
+    rows.length > 0 && table(['Name', 'Outcome', 'Details'], rows),
+    h('p', null, rows.length > 0 ? `Not affected: ${untouched}.` : 'No service is affected.'),
+  );
+}
+
 export function node(id) {
   const found = state.nodes.find((other) => other.id === id);
   if (!found) return [heading(id), empty('There is no such node.', 'warren node list')];
@@ -84,6 +116,7 @@ export function node(id) {
   return [
     heading(id, badge(nodeStatus(found)), nodeFacts(found), nodeButtons(found)),
     h('div', null, conditions.length > 0 && problems(conditions)),
+    h('div', null, state.view.loss?.nodeId === id && loss(state.view.loss)),
     isWorker
       ? [
           h('div.card.node', null, meters(found)),

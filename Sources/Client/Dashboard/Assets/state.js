@@ -52,6 +52,7 @@ const handlers = {
   backups: (backups) => setView({ backups }),
   hosts: (hosts) => setView({ hosts }),
   disks: (disks) => setView({ disks }),
+  loss: (loss) => setView({ loss }),
   operations: (operations) => setView({ operations }),
   stack: (detail) => setView({ detail }),
   history: (history) => setView({ history }),

@@ -26,6 +26,14 @@ package struct DeployReport {
     self.isText = isText
   }
 
+  /// Prints what the deploy of a file has changed, and waits for its outcome.
+  package mutating func finish(_ response: Warren_V1_ApplyServicesResponse, ofStack stack: String?) async throws {
+    if response.previousDeploy != 0 { wayBack = stack.map { "warren stack rollback \($0)" } }
+    if isText { Self.printChanges(response.changes) }
+    printServices(response.results)
+    try await finish(response.results, findings: .init(wire: response.findings), operation: response.operationID)
+  }
+
   package static func printChanges(_ changes: [String]) {
     for change in changes { Terminal.safeLine("✓ \(change.capitalizedFirst)") }
   }

@@ -43,7 +43,14 @@ package struct Deployment {
   /// it is needed.
   package func deploy(_ request: DeployRequest) async throws -> Warren_V1_ApplyServicesResponse {
     let paths = try await readAndNotePaths(of: request.documents)
-    if request.rehearses { return try await rehearseAndCommit(submit(request, paths, isDryRun: true)) }
+    if request.rehearses {
+      let plan = try await submit(request, paths, isDryRun: true)
+      let copies = Set(plan.preview.resolvedPaths.filter(\.volume.path.isEmpty).map(\.volume.origin.path)).sorted()
+      Terminal.notes(copies.map { "local changes in \($0) are sent only after the rehearsal, and are not rolled back" })
+      let (response, update) = try await commit(plan, after: rehearse(plan))
+      try update.requireSuccess()
+      return response
+    }
     // A leader before 0.5.0 reports the changes and warnings only in its answer to a dry run.
     let mayNeedNoFiles = paths.mounted.isEmpty || paths.mayAllBeDirectories && nodes.managersSupport(.operability)
     guard mayNeedNoFiles, nodes.managersSupport(.resilience) else {
@@ -57,6 +64,14 @@ package struct Deployment {
     try await submit(request, readAndNotePaths(of: request.documents), isDryRun: true)
   }
 
+  /// Makes a dry run without printing anything, for a caller that plans again before it commits.
+  package func preview(_ request: DeployRequest) async throws -> ApplyPlan {
+    let paths = try await readPaths(of: request.documents)
+    let wire = try await wire(request, paths)
+    return try ApplyPlan(
+      wire, paths: paths.mounted, preview: await client.apply(wire, isDryRun: true, options.callOptions))
+  }
+
   private func readAndNotePaths(of documents: DocumentSet) async throws -> LocalPaths {
     let paths = try await readPaths(of: documents)
     DeployRequest.print(paths.set.notes.dropFirst(documents.notes.count), as: "note: ")
@@ -64,22 +79,32 @@ package struct Deployment {
     return paths
   }
 
-  /// Sends the request to the leader. If the leader accepts it, prints warnings about the services that it declares.
-  private func submit(_ request: DeployRequest, _ paths: LocalPaths, isDryRun: Bool) async throws -> ApplyPlan {
+  private func wire(_ request: DeployRequest, _ paths: LocalPaths) async throws -> Warren_V1_ApplyServicesRequest {
     let ownPaths = paths.set.stack == nil || nodes.localNode == nil ? [] : paths.mounted.filter(\.hasContent)
     let untracked = await GitCommit.untracked(among: ownPaths.map(\.mount.source), in: paths.set.sourceFiles.directory)
     var wire = try request.wire(paths.set, paths: paths.mounted, untracked: untracked, localNode: nodes.localNode)
-    if paths.set.stack != nil { wire.intent.commit = await GitCommit.of(directory: paths.set.sourceFiles.directory) }
+    if paths.set.stack != nil, wire.intent.commit.isEmpty {
+      wire.intent.commit = await GitCommit.of(directory: paths.set.sourceFiles.directory)
+    }
     if paths.set.stack != nil, let node = nodes.localNode, var source = request.documents.source(on: node) {
       source.ignoresUnsupported = request.ignoresUnsupported
       source.commit = String(wire.intent.commit.prefix(StackSource.commitLength))
       wire.intent.source = source.wire
     }
+    // A deployer's request with this field is refused, so set it only where it matters.
+    let isGuarded = nodes.contains { $0.faults?.unfinishedTakeovers.contains(wire.stack) == true }
+    wire.intent.ignoreDocker = request.ignoresDocker && isGuarded
     // Require recent managers. An older leader would store newer service fields, but never act on them.
     for level in [FeatureLevel.resilience, .independence]
     where paths.set.services.contains(where: { $0.spec.requiredFeatureLevel >= level }) {
       try level.require(ofManagersAmong: nodes)
     }
+    return wire
+  }
+
+  /// Sends the request to the leader. If the leader accepts it, prints warnings about the services that it declares.
+  private func submit(_ request: DeployRequest, _ paths: LocalPaths, isDryRun: Bool) async throws -> ApplyPlan {
+    let wire = try await wire(request, paths)
     var first = wire
     first.unlessFilesNeeded = !isDryRun && !paths.mounted.isEmpty
     let plan = try ApplyPlan(
@@ -152,25 +177,38 @@ package struct Deployment {
     return try finish(plan, with: await client.apply(plan.commit, isDryRun: false, options.callOptions))
   }
 
-  /// Tries the deploy on a temporary copy of the stack, then commits it and waits for its success. If it fails after
-  /// the commit, the managers roll it back even if this client has exited.
-  private func rehearseAndCommit(_ plan: ApplyPlan) async throws -> Warren_V1_ApplyServicesResponse {
-    let copies = Set(plan.preview.resolvedPaths.filter(\.volume.path.isEmpty).map(\.volume.origin.path)).sorted()
-    Terminal.notes(copies.map { "local changes in \($0) are sent only after the rehearsal, and are not rolled back" })
+  /// Tries the deploy on a temporary copy of the stack, and copies the stack's data for a rollback.
+  /// - Parameter changes: the mounted files that the caller changes afterwards.
+  package func rehearse(_ plan: ApplyPlan, with changes: [MountChange] = []) async throws -> OperationID {
     let updates = UpdateWait(client, options)
-    let rehearsal = try await updates.wait(for: updates.start(.with { $0.deploy = plan.request }))
+    let request = Warren_V1_StartUpdateRequest.with {
+      $0.deploy = plan.request
+      $0.mountChanges = changes.map(\.wire)
+    }
+    let rehearsal = try await updates.wait(for: updates.start(request))
     do throws(WarrenError) { try rehearsal.requireSuccess() } catch {
       guard let update = rehearsal.update, update.fault.isEmpty else { throw error }
-      throw WarrenError(error.code, error.message, reason: update.hadOutage ? .outage : .notRehearsed)
+      // The leader gives up on a node that stays away with `unavailable`.
+      let isOutage = update.hadOutage || [.unavailable, .conflict].contains(rehearsal.failure?.code)
+      throw WarrenError(error.code, error.message, reason: isOutage ? .outage : .notRehearsed)
     }
     if rehearsal.findings.isEmpty { Terminal.notes(["no container is replaced, so there is nothing to rehearse"]) }
+    return rehearsal.id
+  }
+
+  /// Commits a deploy that has passed its rehearsal, and waits for its outcome. If it fails after the commit, the
+  /// managers roll it back even if this client has exited.
+  /// - Returns: also the finished operation that has watched the deploy. It may have failed.
+  package func commit(
+    _ plan: ApplyPlan, after rehearsal: OperationID
+  ) async throws -> (response: Warren_V1_ApplyServicesResponse, update: ClusterOperation) {
+    let updates = UpdateWait(client, options)
     try await LocalFileSender(client: client, options: options).send(plan)
     var request = plan.commit
-    request.rehearsalID = rehearsal.id.rawValue
+    request.rehearsalID = rehearsal.rawValue
     let committed = try await client.apply(request, isDryRun: false, options.callOptions)
     let response = try finish(plan, with: committed)
-    try await updates.wait(for: client.operation(committed.updateID, options.callOptions)).requireSuccess()
-    return response
+    return (response, try await updates.wait(for: client.operation(committed.updateID, options.callOptions)))
   }
 
   /// Prints the leader's notes and warnings, and returns the dry run's response merged with the commit's results.

@@ -40,5 +40,8 @@ struct BuildJob {
   /// For an error, as in "cannot <action>".
   var action: String { "build the image of \(subject)" }
 
+  /// A line of the Dockerfile, for messages.
+  func place(of line: Int) -> String { "\(path ?? "dockerfile_inline"):\(line)" }
+
   var bases: [ImageReference] { dockerfile?.bases ?? [] }
 }

@@ -18,12 +18,17 @@ enum BuildTools {
   static func choose() async throws -> any BuildTool {
     let other = BuildahStore.installed.first.map(BuildahTool.init)
     if LocalProgram.isInstalled("docker") {
-      guard let other else { return DockerTool() }
-      return await DockerTool().answers() ? DockerTool() : other
+      if other == nil { return DockerTool() }
+      if await DockerTool().answers() { return DockerTool() }
     }
-    if let other { return other }
-    throw WarrenError(
-      .failedPrecondition,
-      "a build needs docker, podman or buildah, and none is installed; install one: apt-get install buildah")
+    guard let other else {
+      throw WarrenError(
+        .failedPrecondition,
+        "a build needs docker, podman or buildah, and none is installed; install one: apt-get install buildah",
+        reason: .outage)
+    }
+    // If this fails, the builder takes its default driver, or says what is wrong with the home directory.
+    try? await RootlessStorage()?.preferOverlay(for: other)
+    return other
   }
 }

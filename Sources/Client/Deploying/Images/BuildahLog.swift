@@ -20,7 +20,7 @@ struct BuildahLog {
       isNewStage = false
     } else if line.hasPrefix("STEP 1/") || line.hasPrefix("[") && line.contains("] STEP 1/") {
       isNewStage = true
-    } else if line.hasPrefix("Error"), line.contains(/unauthorized|denied|authentication required|invalid username/) {
+    } else if line.hasPrefix("Error"), BuildOutage.isRefusal(line) {
       refusingRegistry = line.firstMatch(of: /docker:\/\/([^\s"]+)/).map { match in
         let host = match.1.prefix { $0 != "/" }
         return match.1.contains("/") && host.contains(/[.:]/) ? String(host) : "docker.io"

@@ -3,6 +3,7 @@ package import ClusterModel
 import CommandKit
 import Foundation
 import OCI
+import ProgramSupport
 
 /// The images that Warren's builds keep in this user's store of Buildah or Podman.
 ///
@@ -13,9 +14,18 @@ package struct BuildahStore: Sendable {
   /// The start of the build repositories of `docker build`. Such an image stays until its own name is built again.
   package static let commandPrefix = "localhost/docker-build/"
 
-  package static var installed: [BuildahStore] {
-    ["podman", "buildah"].filter(LocalProgram.isInstalled).map(Self.init)
+  /// A secret that no step mounts. The builder records it with each container, so it marks those of Warren's builds.
+  static let containerMark = "id=warren-build,src=/dev/null"
+
+  private static var isWithoutSession: Bool { geteuid() != 0 && Environment.process["XDG_RUNTIME_DIR"] == nil }
+
+  /// The preferred builder is first. The two share one store, and only Buildah always opens it without a session.
+  static var installed: [BuildahStore] {
+    (isWithoutSession ? ["buildah", "podman"] : ["podman", "buildah"]).filter(LocalProgram.isInstalled).map(Self.init)
   }
+
+  /// Empty before the first build, because a listing would create the store with the wrong driver.
+  package static var existing: [BuildahStore] { RootlessStorage()?.exists == false ? [] : installed }
 
   struct Image {
     var id: String
@@ -48,16 +58,24 @@ package struct BuildahStore: Sendable {
     return sizes.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { ($0.key, $0.value) }
   }
 
+  /// The bytes of disk that all layers in the store take, also those of others' images. Nil if it takes too long.
+  package func bytesOnDisk(within limit: Duration) async throws -> Int64? {
+    let measure = ["\(max(1, limit.components.seconds))", "du", "-sxB1", try await layersDirectory()]
+    // Files of subordinate ids can be read only in the builder's user namespace.
+    let (name, arguments) = geteuid() == 0 ? ("timeout", measure) : (program, ["unshare", "timeout"] + measure)
+    let output = try await LocalProgram.output(name, arguments, tolerating: [1, 124], to: "measure the store")
+    return Int64(String(decoding: output, as: UTF8.self).prefix(while: \.isNumber))
+  }
+
   /// Removes what Warren's builds hold in each installed builder. The nodes have their own copies.
   /// - Parameter includingNamed: whether the images of `docker build` go too. Another build may name one as its base.
   /// - Returns: a line for each builder that had something to remove.
   package static func pruneAll(includingNamed: Bool, where isOld: (Timestamp) -> Bool = { _ in true }) async -> [String]
   {
     var lines: [String] = []
-    for store in installed {
+    for store in existing {
       do {
         let held = try await store.images().filter { !$0.holds.isEmpty }
-        if held.isEmpty { continue }
         let old = held.filter { isOld($0.createdAt) }
         if try await !store.release(in: old, where: { includingNamed || !isOfCommand($0) }) {
           Terminal.warn("\(store.program)'s store is in use, so nothing was removed from it; prune after the build")
@@ -124,17 +142,49 @@ package struct BuildahStore: Sendable {
     }
   }
 
+  /// Also removes what killed builds have left.
   /// - Returns: false if the store is in use. A removal does not wait, because another project may build for an hour.
   @discardableResult
   private func release(in images: [Image], where isReleased: (BuildName) -> Bool) async throws -> Bool {
     let names = images.flatMap { $0.names(releasing: isReleased) }
-    if names.isEmpty { return true }
     let lock = Self.lock()
-    if lock?.tryToTake() == false { return false }
+    let isIdle = lock?.tryToTake()
+    if isIdle == false { return names.isEmpty }
+    // Without a lock, a running build looks like a killed one.
+    let steps = isIdle == true ? try? await removeContainersOfKilledBuilds() : nil
+    let unwanted = names + (steps ?? [])
+    if unwanted.isEmpty { return true }
     // These statuses mean that a container uses an image, or that it is gone already. The others are still removed.
-    try await LocalProgram.output(program, ["rmi"] + names, tolerating: [1, 2, 125], to: "remove earlier builds")
+    try await LocalProgram.output(program, ["rmi"] + unwanted, tolerating: [1, 2, 125], to: "remove earlier builds")
     lock?.release()
     return true
+  }
+
+  /// Reads the builder's files, because none of its commands shows the mark.
+  /// - Returns: the ids of those builds' last steps, unless another build has used them since.
+  private func removeContainersOfKilledBuilds() async throws -> [String] {
+    let directory = try await layersDirectory() + "-containers"
+    var images: [String] = []
+    for id in (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? [] {
+      let state = try? String(contentsOfFile: "\(directory)/\(id)/userdata/buildah.json", encoding: .utf8)
+      guard let state, state.contains(Self.containerMark) else { continue }
+      let arguments = ["rm"] + (program == "podman" ? ["--force"] : []) + [id]
+      try await LocalProgram.output(program, arguments, tolerating: [1, 125], to: "remove a killed build")
+      if let image = state.firstMatch(of: /"image-id":"(\w+)"/) { images.append("sha256:\(image.1)") }
+    }
+    if images.isEmpty { return [] }
+    return try await lines(of: ["images", "--quiet", "--no-trunc", "--filter=dangling=true"]).filter(images.contains)
+  }
+
+  private func layersDirectory() async throws -> String {
+    let key = program == "podman" ? ".Store" : ".store"
+    return try await lines(of: ["info", "--format={{\(key).GraphRoot}}/{{\(key).GraphDriverName}}"]).joined()
+  }
+
+  /// Runs a command of the builder, and returns its output.
+  func lines(of arguments: [String]) async throws -> [String] {
+    let output = try await LocalProgram.output(program, arguments, to: "run \(program) \(arguments[0])")
+    return String(decoding: output, as: UTF8.self).split(separator: "\n").map(String.init)
   }
 
   private static func owner(of hold: BuildName) -> String {

@@ -3,6 +3,7 @@ import ClusterModel
 import CommandKit
 import Foundation
 import OCI
+import ProgramSupport
 import RegistryHosts
 
 /// Builds with Buildah, or with Podman, which contains it.
@@ -22,7 +23,7 @@ struct BuildahTool: BuildTool {
       throw WarrenError(
         .failedPrecondition, "cannot \(job.action); \(lack.problem); no service was changed; \(lack.remedy)")
     }
-    let before = try await store.images()
+    let before = try await openStore()
     var log = BuildahLog()
     var outage = BuildOutage()
     var held = HeldOutput(isQuiet: job.flags.contains("--quiet") || job.flags.contains("--progress=quiet"))
@@ -41,14 +42,52 @@ struct BuildahTool: BuildTool {
     }
     let id = succeeded ? log.image : nil
     try await store.record(job, image: id, stages: log.stageImages, before: before)
+    await warnOfDroppedChanges(in: job)
     if let id { return id }
     held.release()
-    let advice = log.refusingRegistry.map { "check the base's name; if it is private, run: \(program) login \($0)" }
+    // Without --authfile, a login ends with its session, and a timer does not see it.
+    let file = Self.chosenLoginFile?.shellWord ?? "~/.config/containers/auth.json"
+    let advice = log.refusingRegistry.map {
+      "check the base's name; if it is private, run: \(program) login --authfile \(file) \($0)"
+    }
     throw outage.explaining(LocalProgram.failure(of: program, to: job.action, advice: advice))
   }
 
   func save(_ id: String, of job: BuildJob, as name: String, to path: String) async throws {
-    try await LocalProgram.run(program, ["push", "--quiet", id, "docker-archive:\(path):\(name)"], to: job.action)
+    let arguments = ["push", "--quiet"] + Self.loginFlags + [id, "docker-archive:\(path):\(name)"]
+    try await LocalProgram.run(program, arguments, to: job.action)
+  }
+
+  private static var chosenLoginFile: String? {
+    Environment.process["REGISTRY_AUTH_FILE"] ?? Environment.process["DOCKER_CONFIG"].map { "\($0)/config.json" }
+  }
+
+  /// The builder fails if the chosen file is missing. Docker takes that as having no logins.
+  private static var loginFlags: [String] {
+    chosenLoginFile.map(FileManager.default.fileExists) == false ? ["--authfile="] : []
+  }
+
+  /// Lists the store's images. A failure here is the machine's, not the build's.
+  private func openStore() async throws -> [BuildahStore.Image] {
+    do { return try await store.images() } catch let error as WarrenError {
+      let needsSession = program == "podman" && error.message.contains("/run/user/")
+      let advice = needsSession ? "; \(UnattendedBuilds.podmanAdvice(for: "\(geteuid())"))" : ""
+      throw WarrenError(error.code, error.message + advice, reason: .outage)
+    }
+  }
+
+  /// Buildah undoes what a `RUN` changes in a volume, unless it is new enough to have an option for that.
+  private func warnOfDroppedChanges(in job: BuildJob) async {
+    let key = program == "podman" ? ".Config" : ".OCIv1.Config"
+    let listing = ["inspect", "--type=image", "--format={{range $path, $_ := \(key).Volumes}}{{println $path}}{{end}}"]
+    var volumes: [ImageReference: [String]] = [:]
+    for base in Set(job.bases) { volumes[base] = try? await store.lines(of: listing + ["\(base)"]) }
+    guard let step = job.dockerfile?.firstStepInVolume(ofBases: volumes),
+      let help = try? await store.lines(of: ["build", "--help"]), !help.joined().contains("--compat-volumes")
+    else { return }
+    Terminal.warn(
+      "\(job.place(of: step.line)) runs after VOLUME \(step.volume), and \(program) drops what it changes there, which "
+        + "Docker keeps; change the directory before VOLUME or with COPY, or install Buildah 1.37 or Podman 5.2")
   }
 
   /// - Parameter names: the names of the images in the store.
@@ -59,6 +98,7 @@ struct BuildahTool: BuildTool {
     flags.append(job.flags.contains("--pull") ? "--pull=always" : "--pull=missing")
     // Otherwise a failed step or an empty stage leaves a container, which keeps its image from being removed.
     flags.append("--force-rm")
+    flags += ["--secret=\(BuildahStore.containerMark)"] + Self.loginFlags
     // Docker's format preserves HEALTHCHECK. The cache is safe with arguments only after `Dockerfile.forBuildah`.
     flags += ["--format=docker", "--layers=\(job.dockerfile != nil || job.arguments.flags.isEmpty)"]
     if let dockerfile = job.dockerfile {
@@ -77,27 +117,37 @@ struct BuildahTool: BuildTool {
     return ["build"] + flags + job.arguments.flags + [job.build.context]
   }
 
-  /// Finds syntax that this version does not know. Its own error would be about an unknown instruction or flag.
+  /// Finds syntax that the builder does not know. Its own error would be about an unknown instruction or flag.
   func missingFeature(for job: BuildJob) async throws -> (problem: String, remedy: String)? {
-    guard let features = job.dockerfile?.features, !features.isEmpty else { return nil }
-    let output = String(decoding: try await LocalProgram.output(program, ["--version"], to: job.action), as: UTF8.self)
-    guard let version = output.firstMatch(of: /(\d+)\.(\d+)/) else { return nil }
-    let installed = [version.1, version.2].compactMap { Int($0) }
-    for (feature, line) in features {
-      let (buildah, podman, way) =
+    for (feature, line) in (job.dockerfile?.features ?? []).distinct(by: \.feature) {
+      let (step, remedy) =
         switch feature {
-        case .heredoc: ([1, 33], [4, 8], "move the text into a file and COPY that")
-        case .link: ([1, 41], [5, 6], "leave --link out, which only affects caching")
+        case .heredoc: ("COPY <<END /file\ntext\nEND", "move the text into a file and COPY that")
+        case .link: ("COPY --link Dockerfile /file", "leave --link out, which only affects caching")
         }
-      let needed = program == "podman" ? podman : buildah
-      guard installed.lexicographicallyPrecedes(needed) else { continue }
-      let place = "\(job.path ?? "dockerfile_inline"):\(line)"
+      // Distributions remove features from a version that has them.
+      guard try await accepts(step) == false else { continue }
       return (
-        "\(place) has \(feature.rawValue), which \(program) \(version.0) does not support",
-        "\(way), or install \(program) \(needed[0]).\(needed[1]) or later"
+        "\(job.place(of: line)) has \(feature.rawValue), which this \(program) does not support",
+        "\(remedy), or install a later \(program)"
       )
     }
     return nil
+  }
+
+  /// Tries a step in a tiny build. That build fails at a further step, so that it leaves no image.
+  /// - Returns: nil if the build did not get as far as the step.
+  func accepts(_ step: String, environment: [String: String] = [:]) async throws -> Bool? {
+    try await LocalProgram.withTemporaryDirectory { directory in
+      let text = "FROM scratch\n\(step)\nCOPY missing /\n"
+      try text.write(toFile: "\(directory)/Dockerfile", atomically: false, encoding: .utf8)
+      let arguments = ["build", "--layers=false", "--force-rm"] + Self.loginFlags + [directory]
+      var isAccepted: Bool?
+      _ = try await LocalProgram.read(program, arguments, environment: environment, to: "try a build") { line in
+        if line.hasPrefix("STEP "), !line.hasPrefix("STEP 1/") { isAccepted = line.hasPrefix("STEP 3/3") }
+      }
+      return isAccepted
+    }
   }
 
   /// Prints the builder's lines. A quiet build keeps the last ones instead, to explain a failure.

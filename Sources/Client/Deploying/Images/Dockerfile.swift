@@ -2,7 +2,7 @@ import Crypto
 import FoundationEssentials
 import OCI
 
-/// The little that Warren reads in a Dockerfile: its bases, its arguments, and syntax that old builders lack.
+/// The little that Warren reads in a Dockerfile: its bases, its arguments, and what old builders lack or drop.
 /// https://docs.docker.com/reference/dockerfile/
 struct Dockerfile {
   enum Feature: String {
@@ -44,16 +44,25 @@ struct Dockerfile {
   }
 
   /// The images that `FROM` and `COPY --from` name.
-  var bases: [ImageReference] {
-    instructions.compactMap { instruction in source(of: instruction).flatMap { image(named: $0.value, in: instruction) }
-    }
-  }
+  var bases: [ImageReference] { instructions.compactMap(base) }
 
   var features: [(feature: Feature, line: Int)] {
     instructions.compactMap { instruction in
       if instruction.hasHeredoc { return (.heredoc, instruction.line) }
       return instruction.flags.contains { $0.wholeMatch(of: /--link(=.*)?/) != nil } ? (.link, instruction.line) : nil
     }
+  }
+
+  /// The first `RUN` that may change a volume's directory: one that follows a `VOLUME`, or names a volume of its base.
+  func firstStepInVolume(ofBases volumes: [ImageReference: [String]]) -> (line: Int, volume: String)? {
+    for step in instructions where step.keyword == "RUN" {
+      for earlier in history(of: step) {
+        if earlier.keyword == "VOLUME" { return (step.line, earlier.operands.joined(separator: " ")) }
+        guard earlier.keyword == "FROM", let base = base(of: earlier) else { continue }
+        if let path = volumes[base]?.first(where: { step.text.contains($0) }) { return (step.line, path) }
+      }
+    }
+    return nil
   }
 
   /// The text to give Buildah or Podman, so that they build what Docker would.
@@ -76,7 +85,9 @@ struct Dockerfile {
         return instruction.text.replacing(word, with: "--from=\(name ?? value)")
       }
       let words = ["FROM"] + instruction.flags + [name ?? value] + instruction.operands.dropFirst()
-      return words.joined(separator: " ") + "\n" + inheritedArguments(of: instruction).map(withCacheKey).joined()
+      // Docker passes a stage's arguments on to the stages that are built on it, and Buildah does not.
+      let inherited = history(of: instruction).filter { $0.keyword == "ARG" }
+      return words.joined(separator: " ") + "\n" + inherited.map(withCacheKey).joined()
     }.joined()
   }
 
@@ -103,11 +114,17 @@ struct Dockerfile {
     "ARG WARREN_\(SHA256.hash(data: input).prefix(8).map { String($0, radix: 16) }.joined())=\n"
   }
 
-  /// The `ARG` instructions of the stages that a stage is built on. Docker passes them on, and Buildah does not.
-  private func inheritedArguments(of start: Instruction) -> [Instruction] {
-    guard let parent = source(of: start).flatMap({ stage(named: $0.value, before: start) }) else { return [] }
-    let own = instructions.filter { $0.keyword == "ARG" && stage(of: $0)?.line == parent.line }
-    return inheritedArguments(of: parent) + own
+  /// The instructions before this one in its stage, and in the stages that it is built on.
+  private func history(of instruction: Instruction) -> [Instruction] {
+    guard let start = instruction.keyword == "FROM" ? instruction : stage(of: instruction) else { return [] }
+    let own = instructions.filter { (start.line..<instruction.line).contains($0.line) }
+    guard let parent = source(of: start).flatMap({ stage(named: $0.value, before: start) }) else { return own }
+    let end = instructions.drop { $0.line <= parent.line }.prefix { $0.keyword != "FROM" }.last ?? parent
+    return history(of: end) + [end] + own
+  }
+
+  private func base(of instruction: Instruction) -> ImageReference? {
+    source(of: instruction).flatMap { image(named: $0.value, in: instruction) }
   }
 
   /// The `FROM` of the stage that an instruction is in.

@@ -15,6 +15,10 @@ package struct ImageBuilder {
   package var flags: [String] = []
   /// Build arguments that override those of the file.
   package var variables: [String: String] = [:]
+  /// Whether a new image gets only a name that no other deploy looks for. `accept` and `tag` give it the usual ones.
+  package var isTrial = false
+
+  private static let trialSuffix = "/trial"
 
   package init(client: WarrenClient, options: ClientSettings, flags: [String] = []) {
     self.client = client
@@ -48,13 +52,49 @@ package struct ImageBuilder {
         continue
       }
       let id = try await run(job, with: tool, inventory)
-      let name = inventory.reference(forBuild: BuildName(repository: job.build.repository, id: id, for: service.image))
+      var name = inventory.reference(forBuild: BuildName(repository: job.build.repository, id: id, for: service.image))
+      if isTrial, inventory.copies(of: name).isEmpty {
+        name = "\(BuildName(repository: job.build.repository + Self.trialSuffix, id: id, for: service.image))"
+      }
       var copies = inventory.copies(of: name)
       if copies.isEmpty { copies = try await load(id, of: job, as: name, with: tool, nodes) }
-      if service.namesImage, !service.image.contains("@") { try await tag(copies, as: job.name, inventory) }
+      if !isTrial { try await tag(copies, for: service, inventory) }
       images[job.subject] = name
     }
     return images
+  }
+
+  /// Makes the images of a trial the last builds of their services, which `compose up` runs.
+  /// - Returns: their new names, by service name.
+  package func accept(
+    _ images: [String: String], of services: [DeclaredService], _ nodes: [ClusterNode]
+  ) async throws -> [String: String] {
+    var accepted = images
+    for service in services {
+      guard let repository = service.build?.repository, let reference = images[service.spec.name],
+        let trial = BuildName(reference), trial.repository == repository + Self.trialSuffix
+      else { continue }
+      let inventory = await ImageInventory(of: nodes, client)
+      let copies = inventory.copies(of: reference)
+      if copies.isEmpty {
+        throw WarrenError(.unavailable, "no node that answers has the build \(reference); see: warren node list")
+      }
+      let name = inventory.reference(forBuild: BuildName(repository: repository, id: trial.id, for: service.image))
+      for copy in copies { try await client.tagImage(copy, as: name, options.streamOptions) }
+      // The nodes remove an unused name in time anyway.
+      _ = try? await client.removeImages(copies, options.callOptions)
+      accepted[service.spec.name] = name
+    }
+    return accepted
+  }
+
+  /// Gives accepted builds the names in their services' `image` keys, by which other stacks run them.
+  package func tag(_ images: [String: String], of services: [DeclaredService], _ nodes: [ClusterNode]) async throws {
+    for service in services where service.namesImage {
+      guard let image = images[service.spec.name] else { continue }
+      let inventory = await ImageInventory(of: nodes, client)
+      try await tag(inventory.copies(of: image), for: service, inventory)
+    }
   }
 
   /// Builds an image as `docker build` does, and loads it under each name.
@@ -130,7 +170,10 @@ package struct ImageBuilder {
   }
 
   /// Gives a build the name in its service's `image` key too. A deployer may load no such name.
-  private func tag(_ copies: [Warren_V1_Image], as name: ImageReference, _ inventory: ImageInventory) async throws {
+  private func tag(_ copies: [Warren_V1_Image], for service: DeclaredService, _ inventory: ImageInventory) async throws
+  {
+    guard service.namesImage, !service.image.contains("@") else { return }
+    let name = try ImageReference(service.image)
     guard let image = copies.first, inventory.newestCopy(of: "\(name)")?.digest != image.digest else { return }
     let caller = try? await client.call { try await $0.getCaller(.init(), options: options.callOptions) }
     guard let caller, caller.role != .deployer else { return }

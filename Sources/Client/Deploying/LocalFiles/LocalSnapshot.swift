@@ -21,7 +21,7 @@ struct LocalSnapshot {
       if let problem = tree.problem { throw refusal(problem) }
       for item in tree.items where !(root.subpath + item.path).isEmpty {
         let path = root.subpath.isEmpty ? String(item.path.unicodeScalars.dropFirst()) : root.subpath + item.path
-        do { try add(item, at: source + item.path, as: path) } catch { throw refusal(.unreadable(source + item.path)) }
+        do { try add(item, as: path) } catch { throw refusal(.unreadable(source + item.path)) }
       }
     }
     // Each mounted path was checked above, but the limits also apply to the volume's total.
@@ -30,8 +30,19 @@ struct LocalSnapshot {
     try sync.validate()
   }
 
+  /// Overwrites exactly these items, and removes those that are nil.
+  /// - Parameter items: by their path in the volume.
+  init(changing items: [String: LocalTree.Item?]) throws {
+    for (path, item) in items {
+      sync.rules[path] = .overwrite
+      if let item { try add(item, as: path) }
+    }
+    sync.contents = contents.keys.sorted()
+  }
+
   /// Adds a directory, a file or a link. Sockets, pipes and devices are left out.
-  private mutating func add(_ item: LocalTree.Item, at source: String, as path: String) throws {
+  private mutating func add(_ item: LocalTree.Item, as path: String) throws {
+    let source = item.location
     let mode = item.status.st_mode & 0o777
     if item.isDirectory {
       sync.files[path] = SyncedFile(.directory, mode: mode)

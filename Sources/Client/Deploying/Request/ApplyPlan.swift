@@ -1,5 +1,5 @@
 import ClientKit
-import ClusterModel
+package import ClusterModel
 import Manifests
 import WarrenAPI
 package import WarrenProto
@@ -10,7 +10,7 @@ package struct ApplyPlan {
   /// The project's relative mount paths. For each, the leader chooses either a volume or a directory on a node.
   let paths: [RelativePath]
   package let preview: Warren_V1_ApplyServicesResponse
-  let findings: [Finding]
+  package let findings: [Finding]
   /// The services' specs as the leader would store them.
   let specs: [ServiceSpec]
 
@@ -39,7 +39,9 @@ package struct ApplyPlan {
     return request
   }
 
-  var serviceWarnings: [String] { findings.filter(\.isServiceWarning).map(\.text) }
+  var serviceWarnings: [String] {
+    findings.filter(\.isServiceWarning).map(\.text) + preview.gaps.map { "\($0.summary); \($0.nextStep)" }
+  }
 
   /// The lines that say where the data will live.
   var dataLines: [String] {

@@ -95,6 +95,7 @@ package struct DeployRequest {
         $0.fromCompose = service.isFromCompose
         $0.statesPullPolicy = service.statedPullPolicy != nil
         $0.gatewayOrder = service.gatewayOrder
+        $0.spreadsReplicas = service.spreadsReplicas
         $0.anyGpuVendor = service.takesAnyGPUVendor
         if !unbuiltServices.contains(service.spec.name) { $0.buildRepository = service.build?.repository ?? "" }
         $0.noStart = stoppedServices.contains(service.spec.name)

@@ -1,4 +1,5 @@
-import ClusterModel
+package import ClusterModel
+import Crypto
 import Foundation
 package import Manifests
 import ProgramSupport
@@ -8,50 +9,68 @@ extension DocumentSet {
   private static let mostInputs = 256
 
   /// What `stack follow` needs to repeat a deploy of these documents; nil if their files are in no git checkout.
-  func source(on node: NodeID) -> StackSource? {
+  package func source(on node: NodeID) -> StackSource? {
     guard let checkout = GitCommit.checkout(containing: sourceFiles.directory.realPath),
-      sourceFiles.composeFiles.allSatisfy(Self.canBeReadAgain)
+      sourceFiles.composeFiles.allSatisfy(canBeReadAgain)
     else { return nil }
     var source = StackSource(node: node, checkout: checkout, directory: sourceFiles.directory)
     source.composeFiles = sourceFiles.composeFiles
-    source.environmentFiles = sourceFiles.environmentFiles.filter { $0 == "/dev/null" || Self.canBeReadAgain($0) }
+    source.environmentFiles = sourceFiles.environmentFiles.filter { $0 == "/dev/null" || canBeReadAgain($0) }
     if sourceFiles.hasStatedProfiles { source.profiles = sourceFiles.profiles }
     source.inputs = inputs(in: checkout)
+    source.buildInputs = buildInputs(in: checkout)
     source.variables = sourceFiles.setVariables.sorted()
+    source.missingVariables = sourceFiles.missingVariables.sorted()
+    source.digests = Dictionary(sourceFiles.files.map { ($0.path, StackSource.digest(of: $0.data)) }) { $1 }
     return source
   }
 
   /// The files, build contexts and mounts that are in the checkout, sorted.
   package func inputs(in checkout: String) -> [String] {
-    let builds = services.compactMap(\.build).flatMap { build in
-      [build.context] + build.arguments.compactMap { $0.wholeMatch(of: /--file=(.+)/).map { String($0.1) } }
-    }
-    // A `.env` that does not exist yet would be read once it does.
-    let files = sourceFiles.files.map(\.path) + ["\(sourceFiles.directory)/.env"]
-    let inputs = Self.places(of: files + builds, in: checkout) + services.flatMap { mounts(of: $0, in: checkout) }
-    return Set(inputs).count > Self.mostInputs ? [checkout] : Set(inputs).sorted()
+    let inputs = Set(liveInputs(in: checkout) + builtPaths(in: checkout))
+    return inputs.count > Self.mostInputs ? [checkout] : inputs.sorted()
+  }
+
+  /// The members of `inputs` that only builds read.
+  package func buildInputs(in checkout: String) -> [String] {
+    Set(builtPaths(in: checkout)).intersection(inputs(in: checkout)).subtracting(liveInputs(in: checkout)).sorted()
   }
 
   /// The paths in the checkout that the service mounts.
   package func mounts(of service: DeclaredService, in checkout: String) -> [String] {
-    let paths = service.spec.task.container.mounts.compactMap { mount in
-      mount.kind == .bind ? mount.source : volumes.first { $0.name == mount.source }?.hostPath
-    }
-    return Self.places(of: paths, in: checkout)
+    places(of: service.spec.task.container.mounts.compactMap(hostPath), in: checkout)
   }
 
-  /// Where git would report a change of these paths: at a symbolic link itself, and at its target.
-  private static func places(of paths: [String], in checkout: String) -> [String] {
-    paths.filter { $0.hasPrefix("/") }.flatMap { path in
-      let url = URL(filePath: path).standardized
-      return ["\(url.deletingLastPathComponent().path.realPath)/\(url.lastPathComponent)", url.path.realPath]
-    }
-    .filter { $0.isWithin(checkout) }
+  /// The path that a bind mount, or a volume with `o=bind`, refers to.
+  package func hostPath(of mount: Mount) -> String? {
+    if mount.kind == .bind { return mount.source }
+    return volumes.first { $0.name == mount.source }?.hostPath.map { "\($0)/\(mount.subpath)".normalisedPath }
+  }
+
+  private func liveInputs(in checkout: String) -> [String] {
+    // A `.env` that does not exist yet would be read once it does.
+    let files = sourceFiles.files.map(\.path) + ["\(sourceFiles.directory)/.env"]
+    return places(of: files, in: checkout) + services.flatMap { mounts(of: $0, in: checkout) }
+  }
+
+  private func builtPaths(in checkout: String) -> [String] {
+    places(of: services.compactMap(\.build).flatMap(\.paths), in: checkout)
+  }
+
+  /// Where git would report a change of these paths: at each symbolic link on the way, and at the target.
+  private func places(of paths: [String], in checkout: String) -> [String] {
+    paths.filter { $0.hasPrefix("/") }.flatMap(overlay.trace).filter { $0.isWithin(checkout) }
   }
 
   /// False for standard input and pipes.
-  private static func canBeReadAgain(_ path: String) -> Bool {
+  private func canBeReadAgain(_ path: String) -> Bool {
     var status = stat()
-    return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG && !path.isWithin("/dev")
+    return stat(overlay.location(of: path), &status) == 0 && status.st_mode & S_IFMT == S_IFREG
+      && !path.isWithin("/dev")
   }
+}
+
+extension StackSource {
+  /// The entry of `digests` for a file with these bytes.
+  package static func digest(of bytes: [UInt8]) -> String { Data(SHA256.hash(data: bytes)).base64EncodedString() }
 }

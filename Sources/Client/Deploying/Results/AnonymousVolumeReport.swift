@@ -17,12 +17,13 @@ struct AnonymousVolumeReport {
     self.spec = spec
     paths = Set(tasks.flatMap(\.status.anonymousVolumes)).sorted()
     hasStarted = tasks.contains { $0.status.state == .running }
-    isPinned = spec.task.pin || !spec.standbys.isEmpty || tasks.flatMap(\.volumes).contains(where: \.pins)
+    let asksForStandby = !spec.standbys.isEmpty || spec.hasDefaultStandby
+    isPinned = spec.task.pin || asksForStandby || tasks.flatMap(\.volumes).contains(where: \.pins)
   }
 
   var notes: [String] {
     var notes: [String] = []
-    if let first = paths.first, !isPinned, !spec.isGlobal {
+    if let first = paths.first, !isPinned, !spec.isGlobal, !spec.disposable {
       let isOfStack = spec.labels[ServiceSpec.stackLabel] != nil
       let advice = isOfStack ? "a named volume at \(first)" : "a named volume (--mount NAME:\(first)) or --pin"
       notes.append(
@@ -42,7 +43,7 @@ struct AnonymousVolumeReport {
 
   /// - Parameter volumes: the service's anonymous volumes.
   func warnings(about volumes: [Warren_V1_Volume]) -> [String] {
-    guard hasStarted else { return [] }
+    guard hasStarted, !spec.disposable else { return [] }
     let named = Set(spec.task.container.mounts.map(\.source))
     return volumes.filter { $0.hasData_p && !paths.contains($0.owner.target) && !named.contains($0.name) }.map {
       "\(spec.name) no longer mounts the data that it had at \($0.owner.target); that stays in the anonymous volume "

@@ -16,6 +16,7 @@ struct ComposeEnvironment {
     let unset = Set(reading.isStack ? names.filter { values[$0] == nil } : [])
     variables = (fromFiles + own).keepingLast { $0.keyAndValue.key }.filter { !unset.contains($0.keyAndValue.key) }
     self.unset = unset.sorted()
+    reading.set.sourceFiles.missingVariables.formUnion(unset)
   }
 
   /// Converts pairs to `KEY=VALUE`. A key without a value takes its value from the project's environment, and is left

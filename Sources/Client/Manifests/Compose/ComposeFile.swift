@@ -85,6 +85,8 @@ struct ComposeFile {
     for service in services {
       var declared = try service.declared(among: siblings, project: project)
       declared.statedPullPolicy = try entries[service.key]?.field("pull_policy")?.text()
+      let hasDeployReplicas = try entries[service.key]?.field("deploy")?.field("replicas") != nil
+      declared.spreadsReplicas = hasDeployReplicas && service.replicas ?? 1 > 1
       declared.spec.imageUpdates = try ComposeUpdate.policy(of: entries[service.key], in: root, reading)
       declared.spec.labels.merge(reading.set.labels) { $1 }
       // Put the stack label on the container too. The worker needs the label for a task's metrics, but cannot see the

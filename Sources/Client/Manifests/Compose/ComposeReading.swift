@@ -6,7 +6,6 @@ final class ComposeReading {
   var set = DocumentSet()
   /// The source texts by file name, for explaining errors.
   private var sources: [String: DocumentSource]
-  private var missing: Set<String> = []
   private let budget = ComposeVariables.Budget()
 
   init(_ reader: DocumentReader, _ sources: [DocumentSource]) {
@@ -43,7 +42,8 @@ final class ComposeReading {
   }
 
   func warnOfMissing(_ name: String, at place: Place) {
-    if missing.insert(name).inserted {
+    set.sourceFiles.missingVariables.insert(name)
+    if set.sourceFiles.warnedVariables.insert(name).inserted {
       set.warnings.append(DocumentError(place, "the variable \(name) is not set; it is taken as empty"))
     }
   }

@@ -61,6 +61,9 @@ final class ComposeResources {
     try section(of: .volume)[key].flatMap { try ComposeStandby.value(of: $0.value) }
   }
 
+  /// The `standby` in the file's top-level `x-warren`.
+  func defaultStandby() throws -> DocumentValue? { try ComposeStandby.value(of: root) }
+
   private func section(of kind: ExternalObject.Kind) throws -> [String: DocumentValue.Entry] {
     if let section = sections[kind] { return section }
     let section = try root.field("\(kind)s")?.entriesByKey() ?? [:]

@@ -9,11 +9,9 @@ extension ComposeService {
   /// Reads `x-warren`, which Docker ignores. Its keys are written with underscores, as those of Compose are.
   mutating func readExtension(of service: DocumentValue) throws {
     guard let entries = try service.entriesByKey()["x-warren"]?.value.fields() else { return }
-    if let standby = entries.first(where: { $0.key == ComposeStandby.key }) {
-      throw DocumentError(standby.keyPlace, "a standby belongs to data; set it in x-warren of a volume or a mount")
-    }
     let key = { (name: String) in name.replacing("-", with: "_") }
-    let known = Self.extensionFields.map { key($0.name) } + [ComposeBackup.key, ComposeUpdate.key, "no_copy"]
+    let others = [ComposeBackup.key, ComposeStandby.key, ComposeUpdate.key, "no_copy", "disposable"]
+    let known = Self.extensionFields.map { key($0.name) } + others
     if let other = entries.first(where: { !known.contains(key($0.key)) }) { throw DocumentError.unknown(other, known) }
     if let entry = entries.first(where: { key($0.key) == "no_copy" }) {
       spec.uncopiedTargets = try entry.value.texts().map { $0.hasPrefix("/") ? $0.normalisedPath : $0 }
@@ -21,6 +19,7 @@ extension ComposeService {
         throw entry.value.error("the service mounts nothing at \(other); list paths in the container, such as /media")
       }
     }
+    spec.isDisposable = try entries.first { $0.key == "disposable" }?.value.flag() ?? false
     for field in Self.extensionFields {
       guard let entry = entries.first(where: { key($0.key) == key(field.name) }) else { continue }
       do {

@@ -69,7 +69,7 @@ struct ComposeService {
     }
     try readExtension(of: entry.value)
     try readBackups(of: entry.value)
-    for volume in volumes { spec.standbys[volume.mount.target] = volume.standby }
+    try readStandbys(of: entry.value)
     if let platform = try entry.value.field("platform")?.text(), platform.hasPrefix("linux/") {
       build?.arguments.append("--platform=\(platform)")
     }

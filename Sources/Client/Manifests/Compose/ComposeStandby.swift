@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// Reads `x-warren: {standby: ...}` of a mount or a top-level volume.
+/// Reads `x-warren: {standby: ...}` of a mount, a top-level volume, a service or a file.
 enum ComposeStandby {
   static let key = "standby"
 
-  /// Returns the `standby` value of a mount or a volume, if it has one.
+  /// Returns the `standby` value in the `x-warren` of `owner`, if it has one.
   static func value(of owner: DocumentValue) throws -> DocumentValue? {
     guard owner.isMapping, let settings = try owner.entriesByKey()["x-warren"]?.value, settings.isMapping else {
       return nil
@@ -17,6 +17,9 @@ enum ComposeStandby {
     // Treating an empty value as `false` would leave the user without the standby that they expect.
     if value.isNull { throw value.error("the standby is empty; give true, false or its settings") }
     var policy = StandbyPolicy()
+    if let word = try? value.text(), ["auto", "manual"].contains(word) {
+      throw value.error("a standby is true, false or its settings; write: standby: {failover: \(word)}")
+    }
     guard value.isMapping else { return try value.flag() ? policy : nil }
     for field in try value.fields() {
       switch field.key.replacing("-", with: "_") {
@@ -33,5 +36,25 @@ enum ComposeStandby {
     }
     do { try policy.validate() } catch { throw value.error(error.message) }
     return policy
+  }
+}
+
+extension ComposeService {
+  /// Reads the policies of the service's mounts, and its default: the service's own key, or else that of the file.
+  mutating func readStandbys(of service: DocumentValue) throws {
+    for volume in volumes.keepingLast(by: \.mount.target) {
+      spec.standbys[volume.mount.target] = volume.standby
+      if volume.declinesStandby { spec.declinedStandbys.insert(volume.mount.target) }
+    }
+    let own = try ComposeStandby.value(of: service)
+    guard let value = try own ?? resources.defaultStandby() else { return }
+    spec.defaultStandby = try ComposeStandby.policy(value)
+    // The spec does not say where its default was written, so only the reader can see this contradiction.
+    if own != nil, spec.defaultStandby != nil, spec.isDisposable {
+      throw value.error(
+        "service \(key) is disposable and asks for a standby; leave one of the two keys out, "
+          + "or keep that data in a named volume and set the key there")
+    }
+    if spec.defaultStandby == nil { spec.declinedStandbys.insert(ServiceSpec.everyTarget) }
   }
 }

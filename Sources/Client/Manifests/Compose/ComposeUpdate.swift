@@ -31,8 +31,9 @@ enum ComposeUpdate {
   /// Warns of unknown keys in the top-level `x-warren`, since a typo would silently leave the stack without updates.
   static func warnOfOtherKeys(in root: DocumentValue, _ reading: ComposeReading) throws {
     guard let settings = try root.entriesByKey()["x-warren"]?.value, settings.isMapping else { return }
-    for field in try settings.fields() where field.key != key {
-      reading.warn(field.value, "has no effect: at the top of a file, x-warren takes only \(key)")
+    for field in try settings.fields() where ![key, ComposeStandby.key].contains(field.key) {
+      reading.warn(
+        field.value, "has no effect: at the top of a file, x-warren takes only \(key) and \(ComposeStandby.key)")
     }
   }
 

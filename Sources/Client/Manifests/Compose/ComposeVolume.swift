@@ -9,6 +9,8 @@ struct ComposeVolume {
   private(set) var homePath: String?
   private(set) var backup: BackupPolicy?
   private(set) var standby: StandbyPolicy?
+  /// Whether the mount or its volume has `standby: false`.
+  private(set) var declinesStandby = false
 
   /// The options that are ignored: SELinux labels, and hints for Docker Desktop's file sharing.
   private static let mootOptions = ["z", "Z", "cached", "delegated", "consistent", ""]
@@ -43,7 +45,10 @@ struct ComposeVolume {
     case .tmpfs: mount.source = ""
     }
     standby = try declared.flatMap(ComposeStandby.policy)
-    if let declared, standby != nil, mount.kind != .volume, !isLocal {
+    declinesStandby = declared != nil && standby == nil
+    // Only the managers know whether an absolute path is shared.
+    let mayBeShared = mount.dataPath != nil && !mount.readOnly
+    if let declared, standby != nil, mount.kind != .volume, !isLocal, !mayBeShared {
       throw declared.error("the mount at \(mount.target) cannot have a standby; use a volume or a relative path")
     }
   }

@@ -84,6 +84,7 @@ struct ComposeVolumeSharing {
       service.volumes.append(volume.shared(by: item.source))
       // Otherwise this service's mount would ask for a backup by default.
       if volume.backup?.method == .off { service.spec.backups[mount.target] = volume.backup }
+      if volume.declinesStandby { service.spec.declinedStandbys.insert(mount.target) }
     }
     service.options.dockerAPIPaths += sockets.filter { !taken.contains($0) }
     if !item.namesContainer, !service.dependencies.contains(where: { $0.name == source.key }) {

@@ -6,7 +6,7 @@ package struct ImageBuild: Sendable {
   /// The name that Compose gives the image if the service has no `image` key.
   package internal(set) var defaultName = ""
   /// The build context: an absolute path or a URL.
-  package let context: String
+  package private(set) var context: String
   package internal(set) var arguments: [String] = []
   /// The `--build-arg` values. They may be secret, so they are kept out of the command line in `arguments`.
   package private(set) var variables: [String: String] = [:]
@@ -17,6 +17,19 @@ package struct ImageBuild: Sendable {
   package init(repository: String, context: String) {
     self.repository = repository
     self.context = context
+  }
+
+  /// The paths that the build reads: its context, and a Dockerfile that the file names.
+  package var paths: [String] { [context] + arguments.compactMap(Self.dockerfile) }
+
+  /// Makes the build read each of `paths` at another place.
+  package mutating func relocate(to place: (String) -> String) {
+    context = place(context)
+    arguments = arguments.map { argument in Self.dockerfile(in: argument).map { "--file=\(place($0))" } ?? argument }
+  }
+
+  private static func dockerfile(in argument: String) -> String? {
+    argument.hasPrefix("--file=") ? String(argument.dropFirst("--file=".count)) : nil
   }
 
   init(_ value: DocumentValue, _ reading: ComposeReading) throws {

@@ -88,7 +88,7 @@ package struct LocalPaths {
   /// Replaces the mount with configs. Returns false if the path is too large, or contains anything other than regular
   /// files and directories.
   private mutating func sendAsConfigs(_ use: RelativePath) -> Bool {
-    let tree = LocalTree(use.mount.source)
+    let tree = LocalTree(use.mount.source, in: use.overlay)
     let container = set.services[use.service].spec.task.container
     let name = { (file: LocalTree.Item) in use.origin(of: use.mount.source + file.path).name }
     guard !tree.isPartial, tree.items.allSatisfy({ $0.isFile || $0.isDirectory }),
@@ -97,7 +97,7 @@ package struct LocalPaths {
     let files = tree.items.filter(\.isFile)
     let new = files.filter { !secretNames.contains(name($0)) }
     guard new.reduce(secretBytes, { $0 + Int($1.status.st_size) }) <= Self.mostConfigBytes,
-      let contents = try? new.map({ try ApplyFiles.bytes(of: use.mount.source + $0.path) ?? [] })
+      let contents = try? new.map({ try ApplyFiles.bytes(of: $0.location) ?? [] })
     else { return false }
     for (file, data) in zip(new, contents) {
       set.secrets.append(DeclaredSecret(kind: .config, name: name(file), labels: set.labels, data: data))
@@ -145,7 +145,9 @@ package struct LocalPaths {
     guard let home else { return set.notes.append(use.remark(asCopy)) }
     var path = LivePath(nodeID: home.node, source: use.mount.source, target: use.mount.target, copyTargets: copies)
     if top.isDirectory { path.inode = UInt64(top.status.st_ino) }
-    if let missing = path.requiredPaths(among: covering).first(where: { access($0, F_OK) != 0 }) {
+    if let missing = path.requiredPaths(among: covering).first(where: {
+      access(use.overlay.location(of: $0), F_OK) != 0
+    }) {
       return set.notes.append(use.remark("\(asCopy); to mount the original, create the mount point \(missing)"))
     }
     set.services[use.service].spec.task.container.options.livePaths.append(path)

@@ -10,6 +10,7 @@ package struct RelativePath {
   package let mount: Mount
   let place: Place
   let project: ComposeProject?
+  package var overlay = FileOverlay.none
   /// The source as written, such as `~/x`, if the cluster identifies the path by that spelling; otherwise nil.
   var homePath: String?
   /// Whether the cluster's record places this directory on a node other than this machine.
@@ -26,7 +27,7 @@ package struct RelativePath {
 
   package var isFile: Bool {
     var status = stat()
-    return stat(mount.source, &status) == 0 && status.st_mode & S_IFMT != S_IFDIR
+    return stat(overlay.location(of: mount.source), &status) == 0 && status.st_mode & S_IFMT != S_IFDIR
   }
 
   /// Whether the path is a file or a non-empty directory. An unreadable directory counts as non-empty, because it often
@@ -35,9 +36,9 @@ package struct RelativePath {
     // If the data is on another node, ignore placeholder files, which only keep the empty directory in Git.
     let placeholders: Set = isOnOtherNode ? [".gitkeep", ".keep", ".gitignore"] : []
     do {
-      return try isFile || !placeholders.isSuperset(of: FileManager.default.contentsOfDirectory(atPath: mount.source))
+      return try isFile || !placeholders.isSuperset(of: overlay.names(in: mount.source))
     } catch {
-      return access(mount.source, F_OK) == 0 || errno == EACCES
+      return access(overlay.location(of: mount.source), F_OK) == 0 || errno == EACCES
     }
   }
 
@@ -60,7 +61,8 @@ extension DocumentSet {
     services.enumerated().flatMap { index, service in
       service.spec.task.container.mounts.filter { service.localTargets.contains($0.target) }.map {
         RelativePath(
-          service: index, serviceName: service.spec.name, mount: $0, place: service.place, project: service.project)
+          service: index, serviceName: service.spec.name, mount: $0, place: service.place, project: service.project,
+          overlay: overlay)
       }
     }
   }

@@ -25,7 +25,7 @@ package enum ApplyFiles {
   }
 
   /// Reads a file, or returns nil if it does not exist.
-  static func bytes(of path: String) throws(WarrenError) -> [UInt8]? {
+  package static func bytes(of path: String) throws(WarrenError) -> [UInt8]? {
     let name = path == "-" ? DocumentSource.standardInput : path
     let bytes: [UInt8]
     do { bytes = try InputFile.read(path == "-" ? nil : path, upTo: mostBytes + 1) } catch {

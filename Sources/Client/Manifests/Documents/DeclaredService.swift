@@ -13,6 +13,8 @@ package struct DeclaredService {
   package var gatewayOrder: [String] = []
   /// Whether its request for GPUs names no driver.
   package var takesAnyGPUVendor = false
+  /// Whether the replicas are from `deploy.replicas`, as in a file for Swarm, which spreads them over the nodes.
+  package var spreadsReplicas = false
   /// The project of the service's Compose file; nil for a native file.
   var project: ComposeProject?
   /// Maps a mount's target to its source as written, for each source that begins with `~/`.

@@ -22,11 +22,12 @@ package struct DocumentReader {
   /// Whether values keep their variables as written. Such values can be shown, but not deployed.
   package var keepsVariables = false
 
-  /// Calls `note` with each path that is read from now on, whether it exists or not.
-  package mutating func watchReads(_ note: @escaping (String) -> Void) {
-    readFile = { [readFile] path throws(WarrenError) in
-      note(path)
-      return try readFile(path)
+  /// Reads each file from now on with `read`, which gets an absolute path and returns nil if there is no such file.
+  package mutating func readFiles(with read: @escaping (String) throws -> [UInt8]?) {
+    readFile = { [reader = self] path throws(WarrenError) in
+      do { return try read(reader.absolute(path)) } catch {
+        throw WarrenError(.invalidArgument, WarrenError.message(of: error))
+      }
     }
   }
 

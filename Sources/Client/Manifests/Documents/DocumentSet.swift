@@ -22,6 +22,8 @@ package struct DocumentSet {
   /// The settings that have no effect in Warren, or that behave differently than in Docker.
   package var notes: [DocumentError] = []
   package var sourceFiles = SourceFiles()
+  /// The mounted files that are replaced before the deploy is committed.
+  package var overlay = FileOverlay.none
 
   /// The labels that mark an object as part of the stack.
   package var labels: [String: String] { stack.map { [ServiceSpec.stackLabel: $0] } ?? [:] }

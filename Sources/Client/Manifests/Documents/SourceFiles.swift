@@ -15,6 +15,10 @@ package struct SourceFiles {
   package var setVariables: Set<String> = []
   /// The names of the variables that the files use, and that are not set, not even to an empty value.
   package var unsetVariables: Set<String> = []
+  /// The members of `unsetVariables` that have no default, and so were taken as empty or left out.
+  package var missingVariables: Set<String> = []
+  /// The members of `missingVariables` that a warning has named.
+  var warnedVariables: Set<String> = []
   /// The contents of the files by absolute path, in the order in which they were read.
   package private(set) var files: [(path: String, data: [UInt8])] = []
   private var paths: Set<String> = []

@@ -74,7 +74,10 @@ extension Deployer {
       deploy.findings = deploy.findings.map(paths.hiding)
       deploy.changes = deploy.changes.map(paths.hiding)
       deploy.warnings = deploy.warnings.map(paths.hiding)
+      deploy.gaps = narrow(gaps: deploy.gaps, isOwn, in: view)
       return deploy as? Answer
+    case let loss as Warren_V1_NodeLoss:
+      return narrow(loss: loss, in: view) as? Answer
     case var change as any AnswerWithFindings:
       change.findings = change.findings.map(ForeignPaths(ownership).hiding)
       return change as? Answer
@@ -123,10 +126,39 @@ extension Deployer {
       $0.healthy = $0.conditions.isEmpty
       $0.incidents = status.incidents.filter { isOwn($0.service) }
       $0.outages = status.outages
+      $0.skippedStacks = status.skippedStacks.filter { stacks.contains($0.name) }
       $0.nodes = status.nodes
       $0.services = UInt32(clamping: view.services.count { isOwn($0.spec.name) })
-      $0.gaps = status.gaps.filter { stacks.contains($0.subject) || isOwn($0.subject) }
+      $0.gaps = narrow(gaps: status.gaps, isOwn, in: view)
+      $0.drainedServices = status.drainedServices.filter(isOwn)
+      guard status.hasForecast else { return }
+      $0.forecast = status.forecast
+      $0.forecast.losses = status.forecast.losses.map { narrow(loss: $0, in: view) }.filter { !$0.effects.isEmpty }
     }
+  }
+
+  private func narrow(
+    gaps: [Warren_V1_ProtectionGap], _ isOwn: (String) -> Bool, in view: StoreView
+  ) -> [Warren_V1_ProtectionGap] {
+    let paths = ForeignPaths(StackOwnership(stacks: stacks, view: view))
+    return gaps.filter { stacks.contains($0.subject) || isOwn($0.subject) }.map { gap in
+      var gap = gap
+      gap.summary = paths.hiding(in: gap.summary)
+      gap.nextStep = paths.hiding(in: gap.nextStep)
+      return gap
+    }
+  }
+
+  private func narrow(loss: Warren_V1_NodeLoss, in view: StoreView) -> Warren_V1_NodeLoss {
+    let paths = ForeignPaths(StackOwnership(stacks: stacks, view: view))
+    var loss = loss
+    loss.effects = loss.effects.filter { stacks.contains($0.stack) }.map { effect in
+      var effect = effect
+      effect.reason = paths.hiding(in: effect.reason)
+      effect.advice = paths.hiding(in: effect.advice)
+      return effect
+    }
+    return loss
   }
 }
 

@@ -1,5 +1,6 @@
 import ClusterModel
 package import ClusterStore
+import DataRules
 import ManagerCore
 
 extension Deployer {
@@ -36,6 +37,17 @@ extension Deployer {
       }
     }
     try reviewReach(of: transaction, changed: services, runs: runs)
+    try requireSameStandbys(transaction)
+  }
+
+  /// Throws if a standby ends or loses `auto`. Under a default, a change of a mount or a constraint can cause that.
+  private func requireSameStandbys(_ transaction: StoreTransaction) throws {
+    for case .volume(let old?, let new?) in transaction.changes {
+      guard let declared = old.declaredStandby, transaction.base.standbyGroup(of: old.id) != nil,
+        new.declaredStandby == nil || declared.failover == .auto && new.declaredStandby?.failover != .auto
+      else { continue }
+      throw refusal("weaken the 'x-warren.standby' of volume \(old.name)")
+    }
   }
 
   private func reviewReach(

@@ -183,11 +183,25 @@ package struct Deployer: Sendable {
     return locked.sorted() + directories.sorted()
   }
 
-  package func requireLoadable(_ records: [ImageRecord], in view: StoreView) throws {
+  /// - Parameter absent: the blobs that the archive leaves for the node to supply. The node has those of other stacks
+  ///   too, so knowing a digest must not be enough.
+  package func requireLoadable(_ records: [ImageRecord], without absent: Set<String>, in view: StoreView) throws {
     let ownership = StackOwnership(stacks: stacks, view: view)
     for name in records.map(\.id.rawValue) where (try? ownership.mayLoad(ImageReference(name))) != true {
       throw refusal("load image \(name), which is not a build of a service that it may change")
     }
+    guard let blob = absent.subtracting(ownLayers(in: view)).min() else { return }
+    throw WarrenError(
+      .invalidArgument,
+      "the archive lacks \(blob), which is in no build of this deployer's stacks; nothing was loaded; "
+        + "load an archive that has all of the image")
+  }
+
+  /// The digests of the layers that the builds of the deployer's stacks have.
+  package func ownLayers(in view: StoreView) -> Set<String> {
+    let ownership = StackOwnership(stacks: stacks, view: view)
+    return Set(
+      view.images.filter { (try? ownership.mayLoad(ImageReference($0.id.rawValue))) == true }.flatMap(\.layers))
   }
 
   func foreign(_ object: String) -> WarrenError {

@@ -47,6 +47,7 @@ enum ServiceLimits {
     var bare = spec
     bare.backups = [:]
     bare.standbys = [:]
+    bare.defaultStandby = nil
     return violations(from: spec, to: bare)
   }
 
@@ -110,6 +111,14 @@ enum ServiceLimits {
       }
       return removed.isEmpty ? nil : "deploy.placement.constraints"
     }
-    return [.fixed(\.backups, "x-warren.backup"), .fixed(\.standbys, "x-warren.standby"), constraints]
+    // Without a default, `standby: false` ends no standby.
+    let declined = Rule(\.declinedStandbys) { old, new in
+      old.defaultStandby == nil || old.declinedStandbys == new.declinedStandbys ? nil : "x-warren.standby"
+    }
+    return [
+      .fixed(\.backups, "x-warren.backup"), .fixed(\.standbys, "x-warren.standby"),
+      .fixed(\.defaultStandby, "x-warren.standby"), declined, .fixed(\.isDisposable, "x-warren.disposable"),
+      constraints,
+    ]
   }
 }

@@ -35,7 +35,7 @@ enum FieldAccess {
     ApplyServicesRequest: changes request_id dry_run networks volumes secrets externals prune_stack stack
       inactive_services local_node_id explicit_volume_names intent rehearsal_id unless_files_needed
     ApplyServicesResponse: services changes warnings volumes resolved_paths findings operation_id previous_deploy
-      effects update_id needs_files
+      effects update_id needs_files gaps
     AuditRecord: id meta caller serial action object stacks ~command result reason accepted
     AwaitedJob: revision job job_revision
     BackupDamage: found_at text
@@ -83,7 +83,8 @@ enum FieldAccess {
     DataCheckpoint: taken_at copies uncovered
     DataLocation: node_id data_id volume trashed
     DeliveryFailure: count since last_at retry_at reason
-    DeployIntent: services scope pull_missing start_exited builds files commit source -follows
+    DeployIntent: services scope pull_missing start_exited builds files commit source -follows -ignore_docker
+      -may_leave_data
     DeployProblem: name message last_lines complete
     DeployProgress: name succeeded done total verb steps setbacks
     DeployScope: names recreated no_start keep_templates skip_dependencies extra_volumes renew_anonymous_volumes
@@ -98,7 +99,7 @@ enum FieldAccess {
     ExitStatus: code reason at last_lines cause
     ExternalObject: kind name
     FailedRead: part parts error
-    Failover: group_id epoch data_time automatic empty_volumes
+    Failover: group_id epoch data_time automatic empty_volumes lossless
     FailoverRecord: at from_node_id to_node_id data_time
     FileSync: tree rules contents dry_run -data_id -exclusive -displaced
     FileSyncReport: written removed conflicts kept changed_in_cluster displaced replaces_database changes_anything
@@ -107,6 +108,7 @@ enum FieldAccess {
     FindLayerResponse: found
     Finding: kind severity object node_id position text path remedy
     FloatingAddress: ip subnet
+    ForecastLossRequest: node_id drain
     GRPCProbe: port service
     GetCallerResponse: name role browser methods expires_at renew_at
     GetClusterInfoResponse: cluster_id leader_id leader_address servers commit_index version authority
@@ -125,7 +127,7 @@ enum FieldAccess {
     GetStackRequest: name
     GetStackResponse: stack deploys commit
     GetStatusResponse: healthy conditions omitted silences nodes services gaps drained_nodes rebooting_nodes incidents
-      failed_work outages
+      failed_work outages skipped_stacks forecast drained_services
     Incident: service action count last_at work node_id length
     GetTaskRequest: id
     GetTaskResponse: task
@@ -135,7 +137,7 @@ enum FieldAccess {
     HTTPSName: host port
     HealthCheck: exec http tcp grpc interval timeout retries start_period start_interval wait_for_first_success
     HealthTimings: interval timeout retries start_period start_interval
-    Image: reference digest size_bytes created_at node_id in_use recorded_at is_local defaults platform
+    Image: reference digest size_bytes created_at node_id in_use recorded_at is_local defaults platform spare
     ImageChange: service image old_digest new_digest revision ports
     ImageCheck: service image state checked_at running_digest tag_digest new_since newer_tag newer_major_tag note
       problem tag_problem failing_since announced announced_at scheduled_at tried_digests failure tags_compared
@@ -194,12 +196,17 @@ enum FieldAccess {
     Node: id meta roles labels availability description state message api_address raft_address runtime_problem keys
       member_id drain_deadline authority leaving forced keys_since drained_by_administrator disk_pressure faults
       clock_problem blocks relay_lane network_problem restart_deadline restarts_for_role -image_support
-      reboot_deadline down_at -followers
+      reboot_deadline down_at returned_at flaps -followers
+      reserved
     NodeDescription: hostname os architecture resources runtime_version warren_version kernel feature_level underlay
-      own_ports data_directory floating_address devices boot_id outage
+      own_ports data_directory floating_address devices boot_id outage started_at absent_since
+    NodeLoss: node_id keeps_quorum effects
+    LossEffect: kind name stack verdict cause reason advice writes_at_stake awaits gap node_ids
+    LossSummary: computed_at outdated losses omitted
     NodeDevices: paths cdi problems
     NodeFaults: disk_low certificate_expires_at unreachable_peers mesh_down firewall_closed docker_copies
       disk_full lacks_inodes largest_items days_until_full dashboard_problem disks failed_helpers unfinished_takeovers
+      takeover_running
     DiskFault: state directory own file_system lacks_inodes days_until_full ran_out_at services paths
     DiskItem: kind name id disk bytes files partial unused path
     DiskReport: node_id disks items notes
@@ -231,6 +238,7 @@ enum FieldAccess {
     RollBackStackResponse: services findings operation_id deploy
     Rollout: kind state from_revision to_revision started_at ended_at message failures failed_tasks last_lines strategy
       keep canary_weights promotions promoted_at paused_by_failure rolled_back_by_failure rebalance patience
+      automatic
     ScheduleState: next_run_at basis since used
     ScheduleState.Span: first last
     Secret: id meta name ~labels -sealed_data kind version version_created_at no_offline username bindings services
@@ -238,13 +246,15 @@ enum FieldAccess {
     SecretReference: name target uid gid mode secret_id version owned_by_user
     Service: id meta spec revision deleting tally revisions rollout waits_to_start waiting_for image_digests virtual_ip
       pins awaited_jobs control applied_control pulled_digest schedule_state port_node_id image_check state
+      spare_image_node_id
     ServiceChange: spec version position relative_mounts recreate no_start from_compose states_pull_policy
-      build_repository built_image gateway_order any_gpu_vendor
+      build_repository built_image gateway_order any_gpu_vendor spreads_replicas
     ServiceControl: stopped generation grace kill signal after_updates
     ServiceLogsRequest: service task follow tail since until accepts_batches skipped_tasks
     ServiceRevision: number task made_at
     ServiceSpec: name ~labels replicated global task update rollback starts_after starts_after_completion
       starts_after_start schedule https http grpc backups standbys image_updates no_copy restarts_with
+      default_standby no_standby disposable
     ServiceState: level text
     ServiceTally: running desired updated
     SignalTaskRequest: task signal
@@ -256,7 +266,7 @@ enum FieldAccess {
       caller digests previous_digests checkpoint commit changed_keys
     StackRollback: to from caller stopped keep replace
     StackSource: node_id checkout directory compose_files env_files profiles ignore_unsupported inputs variables commit
-      -unfinished -rolled_back -failure -content_commit
+      -unfinished -rolled_back -failure -content_commit -digests -missing_variables -build_inputs -former_checkout
     StackSummary: name commit follow hold -source -update_id
     StackUpdate: source stage services no_rehearsal caller changes backup_destination backup_time previous_deploy fault
       ~last_lines serving start_time no_copy had_outage
@@ -268,7 +278,7 @@ enum FieldAccess {
     StartRestoreResponse: operation findings choices
     StartRunRequest: service request_id declared overrides ports service_ports attach tty remove local_node_id
     StartRunResponse: task findings
-    StartUpdateRequest: stack services no_rehearsal deploy request_id no_copy
+    StartUpdateRequest: stack services no_rehearsal deploy request_id no_copy -mount_changes
     StartUpdateResponse: operation
     StreamEventsRequest: follow kinds since until notable
     SupersededData: volume_name at data_time
@@ -277,6 +287,7 @@ enum FieldAccess {
     SyncedFile: path kind size digest mode
     TCPProbe: port
     Task: id meta service_id service_name slot node_id revision spec desired_state status proven_at running_since
+      failed_on_node
       crashes standby retired_at superseded_by image_digest rollback_image starts_after address volumes volume_note
       hostname lingers paths awaits_verification next_image control run data_findings starts_after_healthy
       leaves_files files_of
@@ -310,7 +321,11 @@ enum FieldAccess {
     Volume: id meta name ~labels driver ~options node_id data_id has_data owner transfer hold bindings last_users
       used_at backup inherited_backup path origin disposal -sealed_options standby declared_standby superseded
       epoch_start services size_bytes unknown missing deleted_at empty last_backup_at standby_status -keys -notes
+      shared
     VolumeBinding: target volume_id name data_id ~options new pins anonymous path bound_at creates_subpath sealed note
+      mount spread
+    SharedStorage: mounts unavailable_node_ids spread_service_names moving
+    NodeMount: point type -source
     VolumeOrigin: project path
     VolumeOwner: service_id service_name slot target superseded renewed
     VolumeTransfer: action data_id term

@@ -18,7 +18,7 @@ package final class ConditionReader: Sendable {
   /// Filled by `StandbyLoops` while this manager leads.
   package let replicas = ReplicaMonitor()
   package let loopFailures = LoopFailures()
-  /// The faults that this manager last found on its own node. It cannot store them while its disk is full.
+  /// The faults that this manager last found on its own node. It cannot store them while its disk is full or stalled.
   package let ownFaults = NIOLockedValueBox<(node: NodeID, faults: NodeFaults)?>(nil)
 
   package init(store: ClusterStore, overview: @escaping @Sendable () -> RaftOverview) {
@@ -34,7 +34,9 @@ package final class ConditionReader: Sendable {
   func conditionsAndNews(in view: StoreView, after earlier: [Condition]? = nil) -> [Condition] {
     let raft = overview()
     var view = view
-    if raft.isDiskFull, let own = ownFaults.withLockedValue({ $0 }), var node = view.node(own.node) {
+    if let own = ownFaults.withLockedValue({ $0 }), var node = view.node(own.node),
+      raft.isDiskFull || own.faults.disks.contains(where: { $0.state == .stalled })
+    {
       node.faults = own.faults
       view.set(node)
     }

@@ -30,7 +30,7 @@ enum DiskCondition {
     let significant = min((items.first?.bytes ?? 0) / 4, 1 << 30)
     let item = items.first { $0.isDisposable && $0.bytes >= significant && !faults.lacksInodes } ?? items.first
     let advice = item.flatMap { remedy(for: $0, on: node.id, in: view) } ?? "free space on \(node.id)"
-    let own = faults.disks.filter(\.isOwn)
+    let own = faults.disks.filter { $0.isOwn && $0.state != .stalled }
     guard let disk = own.first(where: { $0.directory == item?.disk }) ?? own.first, let note = snapshotNote(for: disk)
     else { return advice }
     guard isFull, let item, item.isDisposable else { return advice + note }
@@ -54,9 +54,9 @@ enum DiskCondition {
     "see what takes the space in 'warren df \(node)', and what writes in 'warren stats --since 12h'"
   }
 
-  /// One condition for each disk with a fault that only services write to.
+  /// One condition for each stalled disk, and for each disk with a fault that only services write to.
   static func findOthers(for node: ClusterNode) -> [Condition] {
-    node.reportedFaults.disks.filter { !$0.isOwn }.map { disk in
+    node.reportedFaults.disks.filter { !$0.isOwn || $0.state == .stalled }.map { disk in
       let place = disk.directory + (disk.services.isEmpty ? "" : ", written by \(disk.services.abridgedList)")
       let (kind, predicate, next): (String, String, String)
       switch disk.state {
@@ -64,6 +64,10 @@ enum DiskCondition {
         kind = "disk-silent"
         predicate = "cannot check the disk of \(place): it does not answer"
         next = "check that mount, and see 'dmesg' on \(node.id)"
+      case .stalled:
+        kind = "disk-stalled"
+        predicate = "has a disk that has finished no write for a minute: \(place)"
+        next = "see 'dmesg' on \(node.id), and check the disk or its storage server"
       case .filling:
         kind = "disk-filling"
         predicate = "\(forecast(days: disk.daysUntilFull)): \(place)"
@@ -76,7 +80,8 @@ enum DiskCondition {
           + "\(snapshotNote(for: disk) ?? ""); see 'warren df \(node.id)'"
       }
       var condition = Condition(
-        kind, disk.state == .full ? .critical : .warning, .node(node.id), incident: incident(of: disk),
+        kind, [.full, .stalled].contains(disk.state) ? .critical : .warning, .node(node.id),
+        incident: incident(of: disk),
         since: disk.ranOutAt ?? node.meta.updatedAt, summary: "node \(node.id) \(predicate)", nextStep: next)
       condition.nodes = [node.id]
       condition.services = disk.services

@@ -57,7 +57,7 @@ enum DiskEffects {
     guard effect.nodes.isEmpty ? node.memberID == inputs.raft.leader.rawValue : effect.nodes.contains(node.id) else {
       return false
     }
-    let faults = node.reportedFaults.disks
+    let faults = node.reportedFaults.disks.filter { $0.state != .stalled }
     let other = faults.first { !$0.isOwn && disk.id.hasSuffix("/\(DiskCondition.incident(of: $0))") }
     if workFailures.contains(effect.kind) {
       // Only an error's text is stored. Another disk is the cause if the error names a path on it.

@@ -8,13 +8,28 @@ import Protection
 enum FailoverConditions {
   /// The kind of condition for a completed failover. It reports an event, so alerts are sent without the usual delay.
   static let failedOver = "failed-over"
+  /// The kind of the news that a reboot's failover has turned a path into a volume.
+  static let pathMoved = "path-moved"
   /// How long a failover is reported: long enough that a failover at night is still shown the next day.
   private static let shownFor = Duration.seconds(24 * 3600)
 
   static func find(_ inputs: ConditionInputs) -> [Condition] {
-    let superseded = inputs.view.volumes.filter { $0.kind == .superseded }.sorted(on: \.name)
+    let superseded = inputs.view.volumes.filter { $0.kind == .superseded && $0.disposal == nil }.sorted(on: \.name)
     return Dictionary(grouping: superseded, by: \.superseded?.at).values.compactMap { loss(of: $0, inputs) }
       + inputs.view.groupsWithoutPrimary.compactMap { waiting($0, inputs) }
+      + inputs.view.operations.compactMap { convertedPath(by: $0, inputs) }
+  }
+
+  /// A reboot's failover is no fault, but the owner has to learn that a directory no longer gets the writes.
+  private static func convertedPath(by operation: ClusterOperation, _ inputs: ConditionInputs) -> Condition? {
+    guard let failover = operation.failover, failover.isLossless, failover.isAutomatic,
+      inputs.now - operation.meta.createdAt < shownFor,
+      let finding = operation.findings.first(where: { $0.kind == .dataLeftBehind })
+    else { return nil }
+    return Condition(
+      pathMoved, .warning, ConditionSubject("volume", operation.subject), incident: operation.id.rawValue,
+      since: operation.meta.createdAt, summary: "after a reboot, \(finding.text)",
+      nextStep: "point whatever else reads that directory at the new place; see: warren volume list")
   }
 
   /// - Parameter records: the old primary's volumes, which a single failover replaced with their standby copies.

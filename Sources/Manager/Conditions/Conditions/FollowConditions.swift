@@ -50,19 +50,37 @@ enum FollowConditions {
     let commit = "commit \(failure.commit) (\(failure.subject))"
     let pass = "run on node \(source.node): warren stack follow \(source.checkout.shellWord)"
     let byHand = "to deploy it without a rehearsal, \(pass) --deploy \(stack.name)"
-    let repair =
-      "push a fix, or revert the commit; to deploy it again, with no rehearsal, \(pass) --deploy \(stack.name)"
+    let retry = "\(pass) --retry \(stack.name)"
     let (kind, summary, nextStep) =
       switch failure.kind {
-      case .failed: ("follow-deploy-failed", "\(commit) has failed in stack \(stack.name)", repair)
+      case .failed:
+        (
+          "follow-deploy-failed", "\(commit) has failed in stack \(stack.name)",
+          "push a fix, or revert the commit; to try it again, \(retry)"
+        )
       case .notRehearsed:
         ("follow-not-rehearsed", "\(commit) cannot be rehearsed, so stack \(stack.name) does not have it", byHand)
       case .outage:
-        ("follow-deploy-delayed", "\(commit) has not reached stack \(stack.name); each pass tries again", pass)
+        (
+          "follow-deploy-delayed", "\(commit) has not reached stack \(stack.name), and is tried again",
+          "to try it now, \(retry)"
+        )
+      case .waiting:
+        (
+          "follow-waiting", "\(commit) waits, because it could harm stack \(stack.name)",
+          "remove the cause; or to deploy it all the same, \(pass) --deploy \(stack.name)"
+        )
+      case .sharesFile:
+        (
+          "follow-waiting",
+          "\(commit) waits, because stack \(stack.name) shares a file with a stack that has not passed",
+          "correct the other stack; or to change the file for both, \(pass) --deploy \(stack.name)"
+        )
       case .filesGone:
         (
           "follow-files-gone", "stack \(stack.name) has other Compose files or none at \(commit); it keeps running",
-          "deploy it by hand from its new files, or run: warren stack delete \(stack.name)"
+          "delete it with 'warren stack delete \(stack.name)', or deploy it by hand; to get the commit's files for that, "
+            + "\(pass) --deploy \(stack.name)"
         )
       case .writable:
         (
@@ -72,11 +90,13 @@ enum FollowConditions {
       }
     // Each failed commit is an incident, so that a fix that fails too sends another alert.
     var condition = Condition(
-      kind, .warning, .stack(stack.name), incident: failure.isFinal ? "follow-\(failure.commit)" : kind,
+      kind, .warning, .stack(stack.name),
+      incident: failure.isFinal || failure.isOfReading ? "follow-\(failure.commit)" : kind,
       since: failure.since, summary: summary, nextStep: nextStep)
     condition.stacks = [stack.name]
     condition.detail = failure.reason
-    condition.sendsDetail = failure.kind == .filesGone || failure.kind == .writable
+    condition.sendsDetail = [.filesGone, .writable, .sharesFile].contains(failure.kind)
+    condition.isDetailSecret = !condition.sendsDetail
     return condition
   }
 

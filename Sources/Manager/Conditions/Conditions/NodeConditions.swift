@@ -6,7 +6,7 @@ import ManagerCore
 enum NodeConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     let view = inputs.view
-    let down = view.nodes.filter { $0.state == .down && !$0.leaving && !$0.isRebooting }
+    let down = view.nodes.filter { ($0.state == .down || $0.isExpectedBack) && !$0.leaving && !$0.isRebooting }
     var stranded: [NodeID: Set<String>] = [:]
     for service in view.services where !down.isEmpty {
       for node in ServiceSlots(service, in: view).downNodes { stranded[node, default: []].insert(service.spec.name) }
@@ -32,13 +32,30 @@ enum NodeConditions {
     let replaced = view.tasks(onNode: node.id).filter {
       $0.run == nil && $0.desiredState == .shutdown && ($0.retiredAt ?? .epoch) >= node.stateSince
     }
-    let moved = Set(replaced.map(\.serviceName)).subtracting(stranded)
+    // The replacement may have gone to a node that was lost in the same outage.
+    let arrived = replaced.filter { task in
+      view.tasks(ofService: task.serviceID).contains {
+        $0.slot == task.slot && $0.isMeantToRun && !view.isOnDownNode($0)
+      }
+    }
+    let moved = Set(arrived.map(\.serviceName)).subtracting(stranded)
     var summary = "node \(node.id) is down"
     if !stranded.isEmpty { summary += "; missing replicas: \(stranded.abridgedList)" }
     if !moved.isEmpty { summary += "; moved to other nodes: \(moved.abridgedList)" }
     var condition = Condition(
       "node-down", .critical, .node(node.id), since: node.stateSince, summary: summary,
       nextStep: "check its power and network, then run 'warren doctor' on \(node.id)")
+    if let disk = node.stalledDisks.first {
+      condition.nextStep = "its disk at \(disk.directory) had stalled; see 'dmesg' on \(node.id), and check that disk"
+    }
+    let blocking = view.tasks(onNode: node.id).filter {
+      $0.run?.isJob == true && $0.run?.timeout == .zero && $0.isMeantToRun && !$0.status.state.isTerminal
+    }
+    for run in blocking.sorted(on: \.serviceName).prefix(3) {
+      condition.nextStep +=
+        "; job \(run.serviceName) waits for its run there: if that machine is off, "
+        + "run 'warren task stop \(run.id)'"
+    }
     condition.detail = node.message
     condition.sendsDetail = true
     condition.nodes = [node.id]
@@ -69,7 +86,7 @@ enum NodeConditions {
       found[index].services = Set(running.map(\.serviceName)).sorted()
     }
     return found + DiskCondition.findOthers(for: node) + dockerCopies(on: node, in: view)
-      + dashboardOutage(on: node, in: view) + unenforcedLimits(on: node, inputs)
+      + interruptedTakeovers(on: node) + dashboardOutage(on: node, in: view) + unenforcedLimits(on: node, inputs)
   }
 
   /// Reports the services that run without a limit. Jobs do not count, or each run would raise the condition anew.
@@ -111,6 +128,16 @@ enum NodeConditions {
       "docker-copy-running", "runs \(services.abridgedList) in Docker too",
       next: "run 'warren doctor' on \(node.id), which prints the commands that stop Docker's containers")
     condition.services = services
+    return [condition]
+  }
+
+  private static func interruptedTakeovers(on node: ClusterNode) -> [Condition] {
+    let stacks = node.reportedFaults.unfinishedTakeovers
+    guard let first = stacks.first, !node.reportedFaults.isTakeoverRunning else { return [] }
+    var condition = node.warning(
+      "takeover-unfinished", "has not finished taking \(stacks.abridgedList) over from Docker",
+      next: "on \(node.id), run the takeover again, or go back with: warren takeover --undo \(first.shellWord)")
+    condition.stacks = stacks
     return [condition]
   }
 

@@ -232,9 +232,10 @@ struct ServiceConditions {
     return found
   }
 
-  /// Whether the task needs the volume that was left on another node. It does not need an anonymous volume that only an
-  /// earlier image or task template mounted.
+  /// Whether the task needs the volume that was left on another node. It does not need a cache, or an anonymous volume
+  /// that only an earlier image or task template mounted.
   private func needs(_ task: ClusterTask, _ left: Finding) -> Bool {
+    if service.spec.isDisposable, left.path.isEmpty { return false }
     guard task.status.hasMountedVolumes, let owner = view.volume(named: left.object.name)?.owner else { return true }
     return task.status.anonymousVolumes.contains(owner.target)
   }

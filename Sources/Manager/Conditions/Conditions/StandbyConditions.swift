@@ -23,6 +23,12 @@ enum StandbyConditions {
           let away = nodes.filter(inputs.view.isLost)
           // If any nodes are unavailable, list only those, so that silencing such a node also silences the condition.
           condition.nodes = away.isEmpty ? nodes : away
+          // After a reboot's failover, the old node may be the only one that can take the standby.
+          if status.group.standbyNode == nil, let old = status.group.lastFailover?.from,
+            inputs.view.node(old)?.isRebooting == true
+          {
+            condition.nodes = [old]
+          }
           condition.services = status.placement.services.map(\.spec.name)
           return condition
         }

@@ -101,5 +101,5 @@ enum UpdateConditions {
 }
 
 extension Condition {
-  var isNews: Bool { kind == UpdateConditions.newsKind }
+  var isNews: Bool { kind == UpdateConditions.newsKind || kind == FailoverConditions.pathMoved }
 }

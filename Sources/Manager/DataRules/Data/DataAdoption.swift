@@ -107,7 +107,9 @@ package enum DataAdoption {
     let slot = DataSlot(task, of: service)
     let hasRun = task.status.state >= .starting || task.status.lastExit.map { $0.code >= 0 } == true
     for mount in task.spec.writableBinds {
-      guard let path = mount.dataPath else { continue }
+      // A shared path has one record, whichever node the task is on.
+      let isShared = placed.paths.contains { $0.target == mount.target && $0.mount != nil }
+      guard let path = mount.dataPath, !isShared else { continue }
       if let boundAt = placed.paths.first(where: { $0.target == mount.target }).map({ $0.boundAt ?? .epoch }) {
         let bindings = DataBindings(transaction.view)
         let entry = bindings.entry(of: path, for: slot)

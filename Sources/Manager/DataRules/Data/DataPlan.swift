@@ -14,6 +14,8 @@ package struct DataPlan: Sendable {
   var abandoned: Set<NodeID> = []
   /// Whether a missing path may be replaced with an empty directory. False for scaling and rollbacks.
   package var remakesPaths = true
+  /// The services whose replicas may share a new path across nodes.
+  package var spreadingServices: Set<String> = []
 
   /// The maximum number of findings, chosen so that they fit into one response together with the services.
   private static let mostFindings = 500
@@ -34,9 +36,12 @@ package struct DataPlan: Sendable {
       return []
     }
     if abandoned.isEmpty { try RestoreWait.refuseChangedMounts(of: ids + orphans.map(\.id), in: transaction) }
-    let mounts = ids.compactMap(transaction.view.service).contains { !$0.spec.task.container.mounts.isEmpty }
-    if !mounts, transaction.view.volumes.isEmpty, transaction.view.awaitedNodes.isEmpty { return [] }
+    let mayHaveData = ids.compactMap(transaction.view.service).contains {
+      !$0.spec.task.container.mounts.isEmpty || $0.spec.defaultStandby != nil
+    }
+    if !mayHaveData, transaction.view.volumes.isEmpty, transaction.view.awaitedNodes.isEmpty { return [] }
     try requireVolumes(of: ids, in: transaction.view)
+    try DisposableVolumes.requireUnprotected(ids, in: transaction)
     for id in ids { try DataAdoption.dropImplicitPins(of: id, in: &transaction) }
     var findings = try followMachines(of: ids, in: &transaction)
     let repaired = transaction.view
@@ -47,6 +52,7 @@ package struct DataPlan: Sendable {
     try report.requireOneWriter()
     findings += report.findings(except: findings)
     findings += try StandbyReview.apply(to: ids, in: &transaction)
+    findings += SharedPaths(plan: self).findings(about: ids.compactMap(transaction.view.service), in: transaction.view)
     let warnings = findings.filter { $0.severity == .warning }
     return Array((warnings + findings.filter { $0.severity == .info }).prefix(Self.mostFindings))
   }
@@ -68,6 +74,12 @@ package struct DataPlan: Sendable {
     }
   }
 
+  /// False for a shared path whose file system is not mounted on its node, so that it only looks missing there.
+  private func isMounted(_ record: ClusterVolume) -> Bool {
+    guard let node = record.nodeID, let mount = record.shared?.mounts[node] else { return true }
+    return survey.proofs[record.path]?.mounts[node] == mount
+  }
+
   /// Lets services start with an empty directory if a bind-mounted directory that had data is now missing. A deploy
   /// allows this, unlike an automatic restart, because users reset data by deleting the directory and redeploying.
   private func remakeMissingPaths(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
@@ -76,7 +88,7 @@ package struct DataPlan: Sendable {
     for service in ids.compactMap(transaction.view.service) {
       for data in resolver.data(of: service) {
         guard var record = transaction.view.volume(data.record.id), record.isPath, record.hold == nil,
-          service.spec.task.container.mount(at: data.target)?.createsSource == true,
+          service.spec.task.container.mount(at: data.target)?.createsSource == true, isMounted(record),
           survey.state(of: record.path, on: record.nodeID) == .missing, record.hasData || survey.copy(of: record) != nil
         else { continue }
         // Do not recreate another service's directory for a service that only reads it, or has not used it before.
@@ -144,6 +156,15 @@ extension DataPlan {
 
   /// Abandons a volume or bind-mounted path, so that its services can start on another node. No files are deleted.
   package func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
+    if let shared = record.shared, record.hold == nil, let node = record.nodeID {
+      if !transaction.view.isReady(node) { return try release(shared: record, in: &transaction) }
+      if shared.unavailable.isEmpty, transaction.view.tasks(using: [record]).contains(where: \.isMeantToRun) {
+        throw WarrenError(
+          .failedPrecondition,
+          "\(record.name) was not released; it is shared, and its node is up; to move its services, change their "
+            + "constraints or run: warren node drain \(node)")
+      }
+    }
     if record.isPath { return try release(path: record, in: &transaction) }
     let ids = DataGraph(transaction.view).services(using: [record]).map(\.id).distinct(by: \.self)
     var findings = try VolumeRecords.release(record, now: now, in: &transaction)
@@ -155,6 +176,24 @@ extension DataPlan {
   /// Warns if these services start writing to data that another service also writes to.
   package func sharing(of ids: [ServiceID], in transaction: StoreTransaction) -> [Finding] {
     DataReport(of: ids, orphans: [], from: transaction.base, to: transaction.view, survey: survey).sharing()
+  }
+
+  /// Starts the writers elsewhere with their data, on the operator's word that their node is off.
+  private func release(shared record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let view = transaction.view
+    let group = WriterGroup(of: record, graph: DataGraph(view), in: view)
+    // A failover waits for the end of the old node's lease.
+    if let advice = group.records.compactMap(view.failoverAdvice).first {
+      throw WarrenError(.failedPrecondition, "\(record.name) was not released; \(advice)")
+    }
+    guard let target = group.candidates(now: now).first else {
+      throw WarrenError(
+        .failedPrecondition,
+        "\(record.name) was not released; no other node has its file system mounted and can run its services, or they "
+          + "have other data on node \(record.nodeID ?? ""); see: warren status")
+    }
+    try group.move(to: target, now: now, in: &transaction)
+    return [record.finding(.moved, "the writers of \(record.name) start on node \(target), with their data")]
   }
 
   private func release(path record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {

@@ -129,6 +129,16 @@ struct DataReport {
         .dataLeftBehind, "\(start), which has failed over and may be outdated; its data is in \(successor.placeText)")
     }
     if view.isOpen(record) { return record.finding(.dataMissing, "\(start), unless a node has newer data") }
+    if let shared = record.shared, !shared.mounts.isEmpty {
+      let nodes = shared.mounts.keys.map(\.rawValue).sorted().abridgedList
+      var text = "\(data.mountText) is \(record.hostPath ?? record.name), the same directory on nodes \(nodes)"
+      if record.isSpread(for: data.service) {
+        text += "; its tasks run on any of them"
+      } else if let node = record.nodeID, !view.isReady(node), !view.tasks(using: [record]).isEmpty {
+        text += "; its writers were on node \(node), which is down"
+      }
+      return record.finding(record.hasData || !record.isPath ? .dataKept : .dataNew, text)
+    }
     let isExcluded = record.nodeID.map { view.service(named: data.service)?.spec.allows($0, in: view) == false } == true
     if !record.options.isEmpty {
       if let node = record.nodeID, view.node(node) == nil, let problem = problem(with: record) {
@@ -211,8 +221,11 @@ struct DataReport {
     var seen: Set<VolumeID> = []
     return candidates.compactMap { old, mount in
       let record = view.volume(old.id).flatMap { $0.hostPath == old.hostPath ? $0 : nil } ?? old
-      let hasKeptData = record.hasData && record.disposal == nil && record.options.isEmpty
+      let hasKeptData = record.hasData && record.disposal == nil && record.options.isEmpty && !view.isCache(record)
       guard hasKeptData, seen.insert(record.id).inserted, !used.contains(where: record.overlaps) else { return nil }
+      if record.shared != nil, used.contains(where: { $0.shared != nil && $0.hostPath == record.hostPath }) {
+        return nil
+      }
       if stillRunning.contains(record.id), !mayReplaceOrphan { return nil }
       let was = mount.map { "it was \($0)" } ?? "\(record.lastUsers.last?.service ?? "a service") used it last"
       let source = record.origin.flatMap { $0.path.isEmpty ? nil : $0.path }

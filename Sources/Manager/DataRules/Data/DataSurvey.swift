@@ -28,6 +28,8 @@ package struct DataSurvey: Sendable {
   /// The reports of the nodes that answered.
   var nodes: [NodeID: NodeData] = [:]
   var silent: Set<NodeID> = []
+  /// Only for the paths that some node has on a network mount.
+  var proofs: [String: PathProof] = [:]
 
   /// Creates an empty survey. With an empty survey, `DataPlan` skips every decision that depends on disk contents.
   package init() {}
@@ -105,7 +107,7 @@ extension VolumeCopier {
     clock: any Clock<Duration> = .continuous
   ) async -> DataSurvey {
     let paths = Set(paths).sorted()
-    return await withTaskGroup(of: (NodeID, NodeData?).self) { group in
+    var survey = await withTaskGroup(of: (NodeID, NodeData?).self) { group in
       for node in view.dataNodes {
         group.addTask { (node.id, try? await ask(node, paths, wait: node.state == .ready ? wait : .zero, clock)) }
       }
@@ -116,6 +118,9 @@ extension VolumeCopier {
       }
       return survey
     }
+    // After the survey, which would take a token for data.
+    survey.proofs = await prove(await inspectMounts(of: paths, in: view), in: view)
+    return survey
   }
 
   private func ask(

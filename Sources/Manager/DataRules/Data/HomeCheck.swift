@@ -121,7 +121,7 @@ struct HomeCheck {
 
 extension SlotData {
   fileprivate var unplacedVolumes: [String] {
-    pinned.filter { $0.nodeID == nil && !$0.options.isShared }.map { $0.name.lowercased() }
+    pinned.filter { $0.nodeID == nil }.map { $0.name.lowercased() }
   }
 }
 

@@ -119,8 +119,8 @@ extension ClusterVolume {
   /// Whether a write to one record's directory may change the other's.
   func overlaps(_ other: ClusterVolume) -> Bool {
     if id == other.id { return name == other.name }
-    guard nodeID != nil, nodeID == other.nodeID, let own = hostPath, let path = other.hostPath else { return false }
-    return own.overlaps(path: path)
+    guard let nodeID, let own = hostPath, let path = other.hostPath else { return false }
+    return (nodeID == other.nodeID || other.shared?.mounts[nodeID] != nil) && own.overlaps(path: path)
   }
 }
 

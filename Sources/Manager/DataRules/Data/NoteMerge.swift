@@ -156,6 +156,9 @@ struct NoteMerge {
     var record = view.pathRecord(path, on: found.node)
     // Reuse the node's data id. The node needs it to find its note, which tells whether the path's disk is mounted.
     if view.volume(record.id) == nil, path == found.copy.path { record.dataID = found.copy.dataID }
+    // The writers of a shared path may have moved since the backup.
+    let former = view.volumes.first { $0.dataID == record.dataID && $0.shared?.mounts[found.node] != nil }
+    record.shared = record.shared ?? former?.shared.map { SharedStorage(mounts: $0.mounts) }
     record.hasData = true
     return record
   }

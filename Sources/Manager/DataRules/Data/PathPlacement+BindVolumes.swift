@@ -42,13 +42,21 @@ extension PathPlacement {
   ) throws -> NodeID? {
     let view = transaction.view
     let isAllowed = { service.spec.allows($0, in: view) }
+    let holders = survey.nodes(where: path, is: .hasContent).filter(isAllowed)
+    let resolver = MountResolver(view)
+    if resolver.home(of: service, slot: 1).node == nil, VolumeUsage.homes(ofUsersOf: volume.name, in: view).isEmpty,
+      let node = sharedNode(for: path, of: service, holders: holders, resolver)
+    {
+      return node
+    }
     // Prefer the node of the slot's other data, unless it lacks the directory. That conflict is reported later.
-    let own = MountResolver(view).home(of: service, slot: 1).node
+    let own = resolver.home(of: service, slot: 1).node
     if let home = own ?? VolumeUsage.homes(ofUsersOf: volume.name, in: view).first, isAllowed(home),
       survey.state(of: path, on: home) != .missing
     {
       // If the directory has files, choose its node now, or the volume could move away with the slot's other data.
-      return survey.state(of: path, on: home) == .hasContent ? home : nil
+      let isShared = survey.proofs[path]?.group(of: home) != nil
+      return survey.state(of: path, on: home) == .hasContent || isShared ? home : nil
     }
     let filled = survey.nodes(where: path, is: .hasContent)
     if case let candidates = Set(filled.filter(isAllowed)), candidates.count > 1 {

@@ -8,11 +8,14 @@ struct PathPlacement {
   let plan: DataPlan
 
   var survey: DataSurvey { plan.survey }
+  var shared: SharedPaths { SharedPaths(plan: plan) }
 
   func place(_ ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
     let services = ids.compactMap(transaction.view.service).filter { $0.spec.mode != .global }
     let users = services.filter { $0.spec.task.container.mounts.contains { $0.dataPath != nil } }
     var findings: [Finding] = []
+    try shared.noteProofs(in: &transaction)
+    try shared.spreadWriters(of: ids.compactMap(transaction.view.service), in: &transaction)
     for service in users {
       try keepRelativePaths(of: service, in: &transaction)
       findings += try PathRelease(survey: survey, now: plan.now).leaveExcludedNodes(of: service, in: &transaction)
@@ -35,9 +38,11 @@ struct PathPlacement {
     // The other services of a stack may read the paths that were just placed.
     let stacks = Set(users.compactMap(\.spec.stack)).sorted()
     let others = stacks.flatMap(view.services(ofStack:)).filter { !$0.deleting && $0.spec.mode != .global }
+    try shared.spreadReaders(of: (services + others).distinct(by: \.id), in: &transaction)
     for service in (users + others).distinct(by: \.id) {
       findings += try PathReaders(plan: plan).follow(service, in: &transaction)
     }
+    try shared.noteProofs(in: &transaction)
     return findings.distinct(by: \.self)
   }
 
@@ -74,7 +79,8 @@ struct PathPlacement {
     _ slot: DataSlot, among services: [ClusterService], in transaction: inout StoreTransaction
   ) throws -> [Finding] {
     var findings: [Finding] = []
-    let paths = Set(slot.task.writtenPaths).sorted()
+    let records = DataBindings(transaction.view).paths
+    let paths = Set(slot.task.writtenPaths).filter { records.spreadRecord(of: $0, for: slot.service) == nil }.sorted()
     let known = paths.filter { !knownNodes(of: $0, for: slot, in: transaction.view).isEmpty }
     // Start with the paths that Warren creates if they are missing. The other paths must exist on every node, so they
     // say less about which node the slot belongs on.
@@ -116,6 +122,14 @@ struct PathPlacement {
     guard let service = view.service(slot.serviceID) else { return nil }
     let home = resolver.slotData(slot).home.node
     let creates = slot.task.createdPaths.contains(path)
+    // The writers of a shared path stay together, also those of different stacks.
+    let sharedRecord = resolver.bindings.paths[path].first { $0.shared != nil }
+    if home == nil, let record = sharedRecord, let node = record.nodeID,
+      record.shared?.mounts.keys.contains(where: { isAllowed($0, for: slot, in: view) }) == true,
+      isAllowed(node, for: slot, in: view) || record.hasUser(slot.service) || isLeaving(record, for: slot, in: view)
+    {
+      return node
+    }
     if slot.number > 1, view.commonVolume(of: service) != nil {
       return home ?? resolver.home(of: service, slot: 1).node
     }
@@ -158,13 +172,51 @@ struct PathPlacement {
     }
     // A directory on the slot's present node takes precedence over those on other nodes.
     if let earlier, knownNodes(of: path, for: slot, in: view).contains(earlier) { return earlier }
+    if let node = sharedNode(for: path, of: service, holders: knownNodes(of: path, for: slot, in: view), resolver) {
+      return node
+    }
     return try evidentNode(of: path, for: slot, in: view) ?? freeNode(for: path, of: service, resolver, in: view)
   }
 
-  /// Chooses a node for a new path: the node of any services that must run beside this one, or else any suitable node.
-  private func freeNode(for path: String, of service: ClusterService, _ resolver: MountResolver, in view: StoreView)
-    -> NodeID?
+  /// Whether a shared record is about to follow another writer that has the same constraints as the slot.
+  private func isLeaving(_ record: ClusterVolume, for slot: DataSlot, in view: StoreView) -> Bool {
+    record.lastUsers.compactMap { view.service(named: $0.service)?.spec }.contains {
+      $0.task.writtenPaths.contains(record.path) && !record.isSpread(for: $0.name)
+        && $0.task.placement.constraints == slot.task.placement.constraints
+    }
+  }
+
+  /// Chooses among the nodes that have the path on one network mount. Nil if other nodes may have its data.
+  func sharedNode(for path: String, of service: ClusterService, holders: [NodeID], _ resolver: MountResolver) -> NodeID?
   {
+    let view = resolver.view
+    guard var nodes = shared.nodes(sharing: path, with: holders) else { return nil }
+    for other in service.spec.task.container.mounts.compactMap(\.dataPath) {
+      let common = nodes.intersection(shared.nodes(sharing: other, with: []) ?? nodes)
+      if !common.isEmpty { nodes = common }
+    }
+    // A parent or child that is in use already may be a part of the same database.
+    let nested = resolver.bindings.paths.overlapping(path).filter {
+      !view.tasks(using: [$0]).isEmpty && $0.keys?.isEmpty == false
+    }
+    let allowed = nodes.filter { service.spec.allows($0, in: view) && !plan.abandoned.contains($0) }
+    // As for a new volume: nothing could fail over from the standby's node, or from a manager that the quorum needs.
+    let writers = view.services.filter { $0.id == service.id || $0.spec.task.writtenPaths.contains(path) }.map(\.spec)
+    let policies = writers.flatMap { Array($0.standbys.values) + [$0.defaultStandby].compactMap(\.self) }
+    let avoided = Set(policies.compactMap(\.node))
+      .union(policies.contains { $0.failover == .auto } ? view.nodes.vitalManagers : [])
+    let byLoad = allowed.map { (avoided.contains($0) ? 1 : 0, view.expectedLoad(on: $0), $0) }
+      .sorted { $0 < $1 }.map(\.2)
+    let preferred = nested.compactMap(\.nodeID).filter(allowed.contains) + byLoad
+    let chosen = freeNode(for: path, of: service, resolver, preferring: preferred, in: view)
+    return chosen.flatMap { allowed.contains($0) ? $0 : nil } ?? preferred.first
+  }
+
+  /// Chooses a node for a new path: the node of any services that must run beside this one, or else any suitable node.
+  private func freeNode(
+    for path: String, of service: ClusterService, _ resolver: MountResolver, preferring nodes: [NodeID] = [],
+    in view: StoreView
+  ) -> NodeID? {
     // Leave the data records out of the graph, because this deploy has not created all of them yet.
     let group = DataGraph(services: view.services, records: [], nodes: []).sameNode(slot: (service.id, 1))
     let companions = [service] + group.users.filter { $0.slot == 1 && $0.service.id != service.id }.map(\.service)
@@ -173,7 +225,7 @@ struct PathPlacement {
     let running = companions.flatMap(view.wantedTasks)
     let owner = running.first { $0.serviceName.lowercased() == service.spec.task.networkOf.lowercased() }
     let preferred = [owner?.nodeID] + companions.map { resolver.anonymousNode(of: $0, slot: 1) }
-    let prepared = preferringLocal(survey.nodes(where: path, is: .empty))
+    let prepared = nodes + preferringLocal(survey.nodes(where: path, is: .empty))
     return fittingNode(for: service, with: companions, preferred: preferred.compactMap(\.self) + prepared, in: view)
   }
 
@@ -207,7 +259,8 @@ struct PathPlacement {
 
   /// Throws if several nodes have the path, unless the mount requires an existing source, which every node must have.
   private func requireOne(of nodes: [NodeID], _ path: String, for slot: DataSlot) throws {
-    guard slot.task.createdPaths.contains(path), Set(nodes).count > 1 else { return }
+    guard slot.task.createdPaths.contains(path), Set(nodes).count > 1, shared.nodes(sharing: path, with: nodes) == nil
+    else { return }
     throw PathChoice(path: path, service: slot.service, slot: slot.user.slot, candidates: Set(nodes)).refusal(survey)
   }
 
@@ -271,14 +324,19 @@ struct PathPlacement {
     var others = slot.number == 1 && record?.hasData == false ? survey.silent.sorted() : []
     if isAlone(slot, in: view), record?.bindings == 0 { others += survey.nodes(where: path, is: .hasContent) }
     guard let record else { return excluded.map(\.leftBehind) }
-    return excluded.map(\.leftBehind)
-      + others.filter { $0 != record.nodeID && isAllowed($0, for: slot, in: view) }.prefix(5).map { node in
-        let state = survey.silent.contains(node) ? "could not be asked for that path" : "has files in that path too"
-        let text =
-          "\(slot.service) gets \(record.placeText), but node \(node) \(state); "
-          + "if the data is there, run: warren volume release \(record.id)"
-        return ClusterVolume(id: "", path: path, on: node).finding(.dataLeftBehind, text)
-      }
+    let same = shared.nodes(sharing: path, withNode: record.nodeID, in: view)
+    // A node that is away most likely has the same mount.
+    if same.count > 1 { others.removeAll(where: survey.silent.contains) }
+    return excluded.filter { !same.contains($0.nodeID ?? "") }.map(\.leftBehind)
+      + others.filter { $0 != record.nodeID && !same.contains($0) && isAllowed($0, for: slot, in: view) }.prefix(5).map
+    {
+      node in
+      let state = survey.silent.contains(node) ? "could not be asked for that path" : "has files in that path too"
+      let text =
+        "\(slot.service) gets \(record.placeText), but node \(node) \(state); "
+        + "if the data is there, run: warren volume release \(record.id)"
+      return ClusterVolume(id: "", path: path, on: node).finding(.dataLeftBehind, text)
+    }
   }
 
   func preferringLocal(_ nodes: [NodeID]) -> [NodeID] {

@@ -12,7 +12,10 @@ struct PathReaders {
   func follow(_ service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     let spec = service.spec
     let written = Set(spec.task.writtenPaths)
-    let read = Set(spec.task.container.mounts.compactMap(\.dataPath)).subtracting(written)
+    let records = DataBindings(transaction.view).paths
+    let read = Set(spec.task.container.mounts.compactMap(\.dataPath)).subtracting(written).filter {
+      records.spreadRecord(of: $0, for: spec.name) == nil
+    }
     if read.isEmpty { return [] }
     var possible = homes(of: service, in: transaction.view)
     var findings: [Finding] = []
@@ -31,6 +34,15 @@ struct PathReaders {
         try transaction.put(plan.survey.using(transaction.view.pathRecord(path, on: node), by: .init(spec)))
       }
       if !readable.isEmpty { possible = Set(readable) }
+      // A shared path has the same files on the nodes that the service is tied to.
+      let origin = sources.first ?? writes(around: path, in: transaction.view).first?.node
+      let same = SharedPaths(plan: plan).nodes(sharing: path, withNode: origin, in: transaction.view)
+      if readable.isEmpty, possible?.isSubset(of: same) != false,
+        same.contains(where: { spec.allows($0, in: transaction.view) }),
+        try SharedPaths(plan: plan).spread(reader: service, of: path, in: &transaction)
+      {
+        continue
+      }
       findings += excludedWriter(of: path, for: spec, in: transaction.view)
       guard let source = sources.first else { continue }
       let running = transaction.view.tasks(ofService: service.id).filter {
@@ -39,7 +51,7 @@ struct PathReaders {
       let advice: String
       if readable.isEmpty {
         advice = "its other data keeps it elsewhere; bring them together with 'warren volume move'"
-      } else if running.contains(where: { !readable.contains($0.nodeID ?? "") }) {
+      } else if !same.union(readable).isSuperset(of: running.compactMap(\.nodeID)) {
         advice = "it runs elsewhere; to move it: warren service update \(spec.name) --force"
       } else {
         continue
@@ -57,6 +69,8 @@ struct PathReaders {
     guard spec.project != nil, let node = nodes.first, !nodes.contains(where: { spec.allows($0, in: view) }) else {
       return []
     }
+    let same = SharedPaths(plan: plan).nodes(sharing: path, withNode: node, in: view)
+    if same.contains(where: { spec.allows($0, in: view) }) { return [] }
     let text = "\(spec.name) reads \(path), which is on node \(node), but its constraints exclude that node"
     return [ClusterVolume(id: "", path: path, on: node).finding(.dataMissing, text)]
   }
@@ -64,7 +78,9 @@ struct PathReaders {
   private func writes(around path: String, in view: StoreView) -> [(project: String?, path: String, node: NodeID)] {
     PathRecords(view.volumes).overlapping(path).flatMap { record in
       record.lastUsers.compactMap { view.service(named: $0.service) }
-        .filter { !$0.deleting && $0.spec.task.writtenPaths.contains(record.path) }
+        .filter {
+          !$0.deleting && $0.spec.task.writtenPaths.contains(record.path) && !record.isSpread(for: $0.spec.name)
+        }
         .map { ($0.spec.project, record.path, record.nodeID ?? "") }
     }
   }

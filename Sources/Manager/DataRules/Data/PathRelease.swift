@@ -31,6 +31,8 @@ struct PathRelease {
     return try leave(service.slots, because: .deploy, in: &transaction) { key, record in
       let isExcluded = !service.spec.allows(record.nodeID ?? "", in: view)
       let awaitsRestore = record.hold == .lost || view.cluster?.dataRecovery?.isOpen(key) == true
+      // The record of a shared path follows the constraints, once its writers have stopped.
+      if record.shared?.mounts.keys.contains(where: { service.spec.allows($0, in: view) }) == true { return false }
       return isExcluded && !held.contains(record.nodeID) && !awaitsRestore
     }
   }
@@ -55,7 +57,9 @@ struct PathRelease {
         let isShared = others.contains {
           $0.task.writtenPaths.contains(key.name) && $0.keys(of: key.name).contains(key)
         }
-        return path.nodeID == record.nodeID && (!isShared || path.hasData && !path.isInside(record))
+        // A path on a shared file system stays with its other writers.
+        return path.nodeID == record.nodeID && path.shared == nil
+          && (!isShared || path.hasData && !path.isInside(record))
       }
   }
 

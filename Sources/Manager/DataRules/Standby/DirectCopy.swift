@@ -41,6 +41,7 @@ package struct DirectCopy {
   /// Turns the target's standby copy into the volumes' data, so that no standby copy remains.
   /// - Parameter copies: the new directories, in the order of `volumes`.
   package func promote(_ volumes: [ClusterVolume], to copies: [DataLocation]) async throws -> [PromotedData] {
+    if volumes.isEmpty { return [] }
     // The target node also stores each volume's labels, which tell a restored cluster whether a path is a single file.
     let known = volumes.contains(where: \.isPath) ? try await context.readReplica(of: group)?.replica : nil
     var records: [String: VolumeCopy] = [:]

@@ -1,20 +1,40 @@
 package import ClusterModel
+package import ClusterStore
 import ManagerCore
+import Orchestration
 
 /// A standby node's current report about its copy of the data.
 package struct ReplicaReading: Sendable {
   package let replica: Replica
   /// The time, by the leader's clock, up to which the replica has all writes.
   package let dataTime: Timestamp
+  /// The lease that the primary has given back to the standby's node, if any.
+  package var returned: ReturnedLease?
+  /// False if the disk of the standby's node is read-only or stalled.
+  package var takesWrites = true
 
   /// - Parameter askedAt: the time before the request was sent, so that a slow answer makes the copy look older.
-  init(_ replica: Replica, askedAt: Timestamp) {
+  package init(_ replica: Replica, askedAt: Timestamp) {
     self.replica = replica
     dataTime = askedAt + replica.age(now: askedAt) * -1
   }
 
+  /// Whether the copy has all writes of the group's primary, which has shut down.
+  package func isFinal(in group: StandbyGroup, _ view: StoreView) -> Bool {
+    replica.generation == group.generation && view.isFinal(returned, in: group)
+  }
+
   /// Whether the group's primary stops writing when its lease ends.
   package func isFenced(in group: StandbyGroup) -> Bool { replica.isFenced && replica.generation == group.generation }
+}
+
+extension StoreView {
+  /// See `Promotion.isFinal`.
+  package func isFinal(_ returned: ReturnedLease?, in group: StandbyGroup) -> Bool {
+    // An older manager would grant a lease to a daemon whose start it could not store.
+    supports(.survival)
+      && Promotion.isFinal(returned, group.leaseTerms, registered: node(group.primary)?.description.startedAt)
+  }
 }
 
 extension VolumeCopier {
@@ -23,8 +43,15 @@ extension VolumeCopier {
   package func readReplica(of group: StandbyGroup, now: Timestamp) async throws -> ReplicaReading? {
     guard let node = group.standbyNode else { return nil }
     do {
-      let statuses = try await withDeadline(.seconds(5)) { try await replicas(on: node).listReplicas() }
-      return statuses.first { $0.group == group.id.rawValue }?.replica.map { ReplicaReading($0, askedAt: now) }
+      return try await withDeadline(.seconds(5)) {
+        // Ask for the lease first: a copy that is read later is at least as new as the one that came with it.
+        let grantor = try await (try? operations(on: node, for: ""))?.leases?.grantorStatus(ofGroup: group.id.rawValue)
+        let status = try await replicas(on: node).listReplicas().first { $0.group == group.id.rawValue }
+        var reading = status?.replica.map { ReplicaReading($0, askedAt: now) }
+        reading?.returned = grantor?.returned
+        reading?.takesWrites = status?.unwritableDataIDs.isEmpty == true
+        return reading
+      }
     } catch is DeadlineExceeded {
       throw WarrenError(.unavailable, "node \(node), which has the standby, did not answer; try again")
     }

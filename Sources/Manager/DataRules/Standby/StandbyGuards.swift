@@ -21,11 +21,14 @@ extension StoreView {
 
   package var usesStandbys: Bool {
     !standbyGroups.isEmpty || volumes.contains { $0.standby != nil || $0.declaredStandby != nil }
-      || services.contains { !$0.spec.standbys.isEmpty }
+      || services.contains(where: \.spec.asksForStandby)
   }
 
   /// Whether the node with the data is up, and can serve it.
-  package func hasPrimary(_ group: StandbyGroup) -> Bool { isReady(group.primary) && group.fault == nil }
+  package func hasPrimary(_ group: StandbyGroup) -> Bool {
+    guard let primary = node(group.primary), primary.state == .ready else { return false }
+    return group.fault == nil || group.fault?.kind == .shutdown && !primary.isRebooting
+  }
 
   /// Why the group's primary is unavailable, as a phrase to follow the node's name, such as `is down`.
   package func outage(of group: StandbyGroup) -> String {
@@ -42,7 +45,7 @@ extension StoreView {
   package func failoverAdvice(for record: ClusterVolume) -> String? {
     let member = outermost(record)
     guard standbyGroup(of: member.id)?.standbyNode != nil else { return nil }
-    return "to use its standby, run: warren volume failover \(member.name)"
+    return "to use its standby, run: warren volume failover \(member.argument)"
   }
 }
 
@@ -51,7 +54,7 @@ package enum StandbyGuards {
   /// - Throws: `failedPrecondition` while the volume's standby may be its only remaining copy.
   static func requireNoLastCopy(of volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
     guard let group = view.standbyGroup(of: volume.id), let standby = group.standbyNode, view.isStranded(group),
-      view.node(standby) != nil
+      view.node(standby) != nil, !view.volumes(of: group).needNoCopy
     else { return }
     throw WarrenError(
       .failedPrecondition,
@@ -63,7 +66,9 @@ package enum StandbyGuards {
   /// Advice on using the standby of data that is missing on its node. Nil if the data has no standby.
   static func lossAdvice(for record: ClusterVolume, in view: StoreView) -> String? {
     let member = view.outermost(record)
-    guard let group = view.standbyGroup(of: member.id), let standby = group.standbyNode.flatMap(view.node) else {
+    guard member.shared == nil, let group = view.standbyGroup(of: member.id),
+      let standby = group.standbyNode.flatMap(view.node)
+    else {
       return nil
     }
     return "to use its standby on node \(standby.id), stop Warren on \(group.primary) and run "
@@ -91,9 +96,10 @@ package enum StandbyGuards {
         "node \(node) has the only whole standby of \(waiting.abridgedList); nothing was changed; "
           + "wait until 'warren status' no longer lists that, or use --force")
     }
-    let own = groups.filter { $0.primary == node }.flatMap(view.volumes(of:)).map(\.name)
-    let way = "by themselves with 'auto', or else with 'warren volume failover'; \(StandbyPolicy.lossWarning)"
-    var notes = own.isEmpty ? [] : ["but \(own.abridgedList) can fail over, \(way)"]
+    let own = groups.filter { $0.primary == node }.flatMap(view.volumes(of:))
+    let loss = own.needNoCopy ? "" : "; \(StandbyPolicy.lossWarning)"
+    let way = "by themselves with 'auto', or else with 'warren volume failover'\(loss)"
+    var notes = own.isEmpty ? [] : ["but \(own.map(\.name).abridgedList) can fail over, \(way)"]
     if !copied.isEmpty {
       notes.append("these have no standby until another node has a copy: \(copied.map(\.name).abridgedList)")
     }

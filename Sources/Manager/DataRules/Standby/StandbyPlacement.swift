@@ -4,6 +4,8 @@ package import Orchestration
 
 /// Determines which nodes can hold the standby copy for a group of volumes, and what would prevent a failover. Pure.
 package struct StandbyPlacement {
+  static let noSecondWorker = "the cluster has no second worker"
+
   /// The data that fails over together, sorted by name. Some records may have no data yet.
   package let records: [ClusterVolume]
   package let users: [DataGraph.User]
@@ -42,6 +44,14 @@ package struct StandbyPlacement {
   /// Why the node cannot take the data and its services now.
   package func obstacle(on id: NodeID) -> String? {
     if let obstacle = lastingObstacle(on: id) ?? view.node(id)?.obstacleToVolumes { return obstacle }
+    for record in records {
+      if let server = record.shared?.server, !view.isReady(server) || view.node(server)?.isRebooting == true {
+        return "node \(server), which has the files of \(record.name) on its disk, is away"
+      }
+      if record.shared?.isUsable(on: id) == false {
+        return "node \(id) does not have the file system of \(record.name) mounted"
+      }
+    }
     return view.node(id)?.runtimeProblem.isEmpty == false ? "node \(id) cannot use its container runtime" : nil
   }
 
@@ -50,7 +60,13 @@ package struct StandbyPlacement {
     guard let node = view.node(id), !node.leaving else { return "node \(id) is not in the cluster" }
     if id == primary { return "node \(id) has the data itself" }
     if let obstacle = node.obstacleToStandbys { return obstacle }
-    let paths = Set(records.filter(\.isPath).map(\.id))
+    if let record = records.first(where: { $0.shared?.isProven(on: id) == false }) {
+      return "node \(id) does not share \(record.hostPath ?? record.name)"
+    }
+    if records.contains(where: { $0.shared != nil }), node.description.featureLevel < .survival {
+      return "node \(id) has a version of Warren without shared storage"
+    }
+    let paths = Set(records.filter { $0.isPath && $0.shared == nil }.map(\.id))
     for user in users {
       // Ignore the node constraint that a deploy added for a relative path, since a failover rewrites it.
       let hasPath = user.uses.contains { paths.contains(graph.outermost($0.record).id) }
@@ -69,7 +85,7 @@ package struct StandbyPlacement {
   /// lost.
   package func obstacleToServing(on id: NodeID) -> String? { obstacle(on: id) ?? hardwareObstacle(on: id) ?? tie }
 
-  /// Describes a device, host port, memory or CPU that the services need but `node` lacks; nil if there is none.
+  /// Describes a device, host port, memory or CPU that the services need but `node` lacks, unless tasks make way.
   package func shortage(on node: ClusterNode) -> String? {
     if let obstacle = node.hardwareObstacle(to: services) { return obstacle }
     let own = Set(services.map(\.id))
@@ -119,7 +135,7 @@ package struct StandbyPlacement {
     let others = workers.map(\.id).filter { $0 != primary }
     let reasons = others.compactMap(check)
     if others.count - reasons.count >= (primary == nil ? 2 : 1) { return nil }
-    return reasons.isEmpty ? "the cluster has no second worker" : reasons.prefix(3).joined(separator: ", ")
+    return reasons.isEmpty ? Self.noSecondWorker : reasons.prefix(3).joined(separator: ", ")
   }
 
   /// Describes data that cannot fail over and so keeps a service on the primary node; nil if there is none.
@@ -150,6 +166,9 @@ package struct StandbyPlacement {
     if let service = (services + joiners).first(where: { canRemoveFence($0.spec.task) }) {
       return "\(service.spec.name) cannot be fenced, because a container in its network namespace is privileged or "
         + "has NET_ADMIN, and could remove the fence; take that right away"
+    }
+    if records.contains(where: { $0.shared != nil }), let node = primary, view.featureLevel(of: node) < .survival {
+      return "node \(node) has a version of Warren without shared storage; upgrade it"
     }
     if let tie { return "\(tie); keep all of its data in volumes or relative paths, in a replicated service" }
     let homes = primary.map { [$0] } ?? workers.map(\.id).filter { lastingObstacle(on: $0) == nil }
@@ -211,14 +230,27 @@ extension StoreView {
 }
 
 extension ClusterVolume {
+  static let absolutePathObstacle = "it is an absolute path that no other node shares; use a volume or a relative path"
+  static let spreadObstacle = "its service mounts it on any node, and so needs none"
+
   /// Why this kind of data can have no standby.
   package var obstacleToStandby: String? {
     switch kind {
+    case .mount where shared != nil || options.isShared, .absolutePath where shared != nil: nil
     case .superseded: "it is superseded data; give \(superseded?.volume ?? name) a standby instead"
     case .mount: "it is a mount whose data Warren does not keep; use a plain volume"
-    case .absolutePath: "it is an absolute path; use a volume or a relative path"
+    case .absolutePath: Self.absolutePathObstacle
     case .anonymous where owner?.slot == 0: "its global service has one on each node"
     default: isRetired ? "no task will mount it again; see: warren volume list" : nil
     }
+  }
+}
+
+extension ClusterVolume {
+  /// Why shared storage can have no standby for this user.
+  func obstacleToStandby(for user: DataGraph.User, in view: StoreView) -> String? {
+    guard options.isShared else { return isSpread(for: user.service.spec.name) ? Self.spreadObstacle : nil }
+    guard view.supports(.survival) else { return "a manager is too old for a standby of a network volume; upgrade it" }
+    return user.service.dataSlots == 1...1 ? nil : Self.spreadObstacle
   }
 }

@@ -8,20 +8,25 @@ package import WarrenProto
 package enum StandbyPolicies {
   /// Applies the standby policy that a volume's services declare. This happens only when the declaration changes, so
   /// that a policy set with `volume update` is not overwritten.
-  static func adoptDeclaredStandbys(in transaction: inout StoreTransaction) throws {
+  /// - Parameter changed: the services that the current command changes.
+  static func adoptDeclaredStandbys(changed: [ServiceID] = [], in transaction: inout StoreTransaction) throws {
     var declared: [VolumeID: [StandbyPolicy]] = [:]
+    var byDefault: [VolumeID: [StandbyPolicy]] = [:]
     let view = transaction.view
     let graph = DataGraph(view)
+    let defaults = StandbyDefaults(transaction, graph: graph, changed: changed)
     for user in graph.users {
       for use in user.uses where user.slot > 0 || use.writes {
         let record = graph.outermost(use.record)
         guard record.obstacleToStandby == nil else { continue }
-        let policy = user.service.spec.standbys[use.target.normalisedPath]
+        let isCovered = record.obstacleToStandby(for: user, in: view) == nil
+        let policy = isCovered ? user.service.spec.standbys[use.target.normalisedPath] : nil
         declared[record.id, default: []] += policy.map { [$0] } ?? []
+        if let policy = defaults.policy(for: use, of: user) { byDefault[record.id, default: []].append(policy) }
       }
     }
     for (id, policies) in declared {
-      let policy = StandbyPolicy.strictest(of: policies)
+      let policy = StandbyPolicy.strictest(of: policies.isEmpty ? byDefault[id] ?? [] : policies)
       guard var volume = view.volume(id), volume.declaredStandby != policy else { continue }
       // Keep the policy while the stack that declared it is down, even if another service mounts the volume.
       let stacks = volume.lastUsers.map(\.stack).filter { !$0.isEmpty }
@@ -30,6 +35,7 @@ package enum StandbyPolicies {
       volume.standby = policy
       try transaction.put(volume)
     }
+    try SharedRecords.alignNetworkVolumes(in: &transaction)
   }
 
   /// Sets the standby policy of the volume, and of the volumes that fail over with it.
@@ -45,7 +51,15 @@ package enum StandbyPolicies {
     func refusal(_ reason: String) -> WarrenError {
       WarrenError(.failedPrecondition, "volume \(volume.name) cannot have that standby; \(reason)")
     }
-    if let obstacle = volume.obstacleToStandby { throw refusal(obstacle) }
+    if let obstacle = volume.obstacleToStandby ?? DisposableVolumes.obstacleToProtection(of: volume, in: view) {
+      throw refusal(obstacle)
+    }
+    if volume.shared != nil || volume.options.isShared {
+      try view.require(.survival)
+      let writers = DataGraph(view).users.filter { $0.uses.contains { $0.record.id == volume.id && $0.writes } }
+      let obstacles = writers.map { volume.obstacleToStandby(for: $0, in: view) }
+      if !obstacles.contains(nil), let obstacle = obstacles.first ?? nil { throw refusal(obstacle) }
+    }
     let placement = StandbyPlacement([volume], in: view)
     let policy = try StandbyPolicy(wire: change, base: placement.policy ?? StandbyPolicy())
     try policy.validate()
@@ -100,6 +114,7 @@ package enum StandbyPolicies {
       let others = view.volumes(of: group).filter { $0.id != volume.id }.map(\.name)
       if !others.isEmpty { texts.append("this also ends the standby of \(others.abridgedList)") }
     }
+    try SharedRecords.alignNetworkVolumes(in: &transaction)
     return texts.map { volume.finding(.standby, $0) }
   }
 

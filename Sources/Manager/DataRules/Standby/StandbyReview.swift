@@ -9,7 +9,7 @@ enum StandbyReview {
   /// - Throws: `failedPrecondition` if the change enables an automatic failover that cannot work, or breaks one.
   static func apply(to ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
     guard transaction.view.usesStandbys else { return [] }
-    try StandbyPolicies.adoptDeclaredStandbys(in: &transaction)
+    try StandbyPolicies.adoptDeclaredStandbys(changed: ids, in: &transaction)
     let graph = DataGraph(transaction.view)
     let before = DataGraph(transaction.base)
     var findings: [Finding] = []
@@ -26,7 +26,8 @@ enum StandbyReview {
         findings.append(Finding(.standby, ObjectName(.service, user.service.spec.name), text: text))
       }
     }
-    return findings
+    let affected = Set(ids).union(reviewed.keys).compactMap(transaction.view.service).filter { !$0.deleting }
+    return findings + StandbyDefaults(transaction, graph: graph, changed: ids).findings(about: affected)
   }
 
   /// Warns of problems that would make the standby copy useless in an outage.
@@ -82,15 +83,25 @@ enum StandbyReview {
       let isKept = placement.records.compactMap { view.standbyGroup(of: $0.id) }.contains(where: view.isStranded)
       return ["\(old.title) \(isKept ? "keeps its standby only until its node is back" : "no longer has a standby")"]
     }
-    if let obstacle = placement.refusal(of: policy), old.upcomingPolicy.flatMap(old.refusal) == nil {
+    if let obstacle = placement.refusal(of: policy), old.upcomingPolicy.flatMap(old.refusal) == nil,
+      !placement.isAutoOnlyByDefault
+    {
       throw WarrenError(
         .failedPrecondition,
         "\(placement.title) could not fail over automatically, so nothing was changed; \(obstacle), "
           + "or set its failover to manual")
     }
-    if policy != old.upcomingPolicy {
+    if policy != old.upcomingPolicy, placement.records.needNoCopy {
+      texts.append(
+        policy.failover == .auto
+          ? "\(placement.title) needs no copy, and its writers fail over automatically, so \(StandbyPolicy.leaseCost)"
+          : "\(placement.title) needs no copy; its writers fail over by command, which does not stop the old ones")
+    } else if policy != old.upcomingPolicy {
       let interval = DurationText.format(policy.interval)
       texts.append("\(placement.title) is copied to a standby every \(interval); \(StandbyPolicy.lossWarning)")
+      if policy.failover == .auto {
+        texts.append("\(placement.title) fails over automatically, so \(StandbyPolicy.leaseCost)")
+      }
       texts.append("for the standby of \(placement.title), \(StandbyPolicy.roomNote)")
     }
     return texts + warnings(about: policy, placement, in: view)
@@ -101,7 +112,14 @@ enum StandbyReview {
     let known = transaction.base.service(user.service.id)?.spec.standbys
     for (target, policy) in spec.standbys.sorted(on: \.key) where known?[target] != policy {
       let record = user.uses.first { $0.target == target }?.record
-      var obstacle = record.map(transaction.view.outermost)?.obstacleToStandby
+      var obstacle =
+        record.map(transaction.view.outermost)?.obstacleToStandby
+        ?? record?.obstacleToStandby(for: user, in: transaction.view)
+      if record == nil, let mount = spec.task.container.mount(at: target), !mount.readOnly, let path = mount.dataPath,
+        DataBindings(transaction.view).paths.relativeRoot(of: path, in: spec.task) == nil
+      {
+        obstacle = ClusterVolume.absolutePathObstacle
+      }
       if let node = policy.node, transaction.view.node(node) == nil {
         obstacle = "node \(node.rawValue.quoted) does not exist; see: warren node list"
       }
@@ -133,7 +151,16 @@ extension StandbyPlacement {
     return StandbyPolicy.strictest(of: records.compactMap(\.standby) + declared)
   }
 
-  fileprivate func refusal(of policy: StandbyPolicy) -> String? {
+  /// Whether nothing but the default of a service asks for automatic failover.
+  fileprivate var isAutoOnlyByDefault: Bool {
+    let own = services.flatMap(\.spec.standbys.values)
+    let byCommand = records.filter { $0.standby != $0.declaredStandby }.compactMap(\.standby)
+    return services.contains { $0.spec.defaultStandby?.failover == .auto }
+      && !(own + byCommand).contains { $0.failover == .auto }
+  }
+
+  /// Why the policy's automatic failover cannot work. Nil for a manual one.
+  func refusal(of policy: StandbyPolicy) -> String? {
     guard policy.failover == .auto else { return nil }
     if let obstacleToAuto { return obstacleToAuto }
     return lackOfNode(for: policy, isLasting: true).map { "\($0); let a second node run its services" }

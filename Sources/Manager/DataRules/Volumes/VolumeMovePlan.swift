@@ -7,6 +7,8 @@ import Orchestration
 package struct VolumeMovePlan: Sendable {
   /// The volumes to move; empty if they are on the target already.
   package let volumes: [ClusterVolume]
+  /// The shared storage whose writers have to follow the volumes. Nothing of it is copied.
+  let shared: [ClusterVolume]
   package let target: NodeID
 
   /// - Parameter node: the target; nil for the standby's node, or else the fitting node with the fewest tasks.
@@ -22,8 +24,10 @@ package struct VolumeMovePlan: Sendable {
     let group = DataGraph(view).sameNode(as: [volume])
     // Leave out related volumes on other nodes. No task can have used them together with this volume.
     let users = view.volumeUsers()
+    let shared = group.records.filter { $0.nodeID == volume.nodeID && $0.shared != nil && $0.id != volume.id }
     let tied = group.records.filter {
-      $0.nodeID == volume.nodeID && !$0.isPath && ($0.kind != .mount || $0.id == volume.id || users[$0.id] != nil)
+      $0.nodeID == volume.nodeID && !$0.isPath && !shared.contains($0)
+        && ($0.kind != .mount || $0.id == volume.id || users[$0.id] != nil)
     }
     for member in tied {
       try member.requireOwnData(toBe: "moved")
@@ -36,9 +40,10 @@ package struct VolumeMovePlan: Sendable {
     let pathRemedy = remedy ?? "make that a volume first"
     for user in group.users {
       let slot = DataSlot(user.service, user.slot)
-      let anchors = bindings.anchors(of: slot)
+      let anchors = bindings.anchors(of: slot).filter { $0.shared == nil }
+      let localBind = slot.task.writableBinds.first { bindings.records(of: $0, for: slot).first?.shared == nil }
       let home = user.service.pins[user.slot] ?? anchors.first?.nodeID
-      if slot.task.pinsSlots, let bind = slot.task.writableBinds.first, home != node?.id {
+      if slot.task.pinsSlots, let bind = localBind, home != node?.id {
         throw refusal("\(user.displayName) also writes to \(bind.source) of its node; \(pathRemedy)")
       }
       guard let anchor = anchors.first(where: { $0.nodeID != node?.id }) else { continue }
@@ -48,6 +53,9 @@ package struct VolumeMovePlan: Sendable {
       if let obstacle = node.obstacleToVolumes { return obstacle }
       if view.unfinishedOperation(.drainNode, of: node.id.rawValue) != nil { return "node \(node.id) is draining" }
       if tied.contains(where: { $0.standby != nil }), let obstacle = node.obstacleToStandbys { return obstacle }
+      if let record = shared.first(where: { $0.shared?.isUsable(on: node.id) == false }) {
+        return "node \(node.id) does not have the file system of \(record.name) mounted"
+      }
       for user in group.users {
         let broken = user.service.spec.task.placement.brokenConstraint(on: node)
         if let broken { return "\(user.displayName) may not run on node \(node.id) (\(broken))" }
@@ -64,6 +72,7 @@ package struct VolumeMovePlan: Sendable {
       throw refusal("no other node is ready, active and allowed by its users' constraints; see: warren node list")
     }
     (volumes, target) = (chosen == volume.nodeID ? [] : tied, chosen)
+    self.shared = volumes.isEmpty ? [] : shared
   }
 }
 

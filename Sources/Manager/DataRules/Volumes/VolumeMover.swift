@@ -1,6 +1,7 @@
 package import ClusterModel
 import ClusterStore
 package import ManagerCore
+import Orchestration
 
 /// Carries out a stored move or drain.
 ///
@@ -107,16 +108,18 @@ package struct VolumeMover {
     }
     var transport = MoveTransport(plan, of: id, context: context)
     try await transport.sendMost()
-    let volumes = try await context.lockVolumes(for: id, action: action, isNewAttempt: false) { view in
-      try VolumeMovePlan(moving: try view.findVolume(name), to: try view.findNode(target), in: view).volumes
+    let locked = try await context.lockVolumes(for: id, action: action, isNewAttempt: false) { view in
+      let plan = try VolumeMovePlan(moving: try view.findVolume(name), to: try view.findNode(target), in: view)
+      return plan.volumes + plan.shared
     }
+    let volumes = locked.filter { $0.shared == nil }
     try await context.advance(id) {
       $0.step = .copying
       $0.copies = transport.locations(of: volumes)
     }
     let copied = try await transport.sendRest(of: volumes)
     try await context.update { transaction in
-      try checkMove(of: name, with: volumes, to: target, in: &transaction)
+      try checkMove(of: name, with: locked, to: target, in: &transaction)
       try transaction.advance(id) { operation in
         operation.step = isLast ? .cleaningUp : .waiting
         operation.attempts = 0
@@ -126,10 +129,15 @@ package struct VolumeMover {
           Finding(.moved, ObjectName(.volume, $0.name), on: target, text: "volume \($0.name) is moved to \(target)")
         }
       }
+      let graph = DataGraph(transaction.view)
       try StandbyGroups.stopFollowers(of: volumes, to: target, now: store.now(), in: &transaction)
       for volume in volumes {
         try VolumeLocks.switchToCopy(
           of: volume, on: target, hasData: copied.contains(volume.id), now: store.now(), in: &transaction)
+      }
+      if let shared = locked.first(where: { $0.shared != nil }) {
+        let writers = WriterGroup(of: shared, graph: graph, in: transaction.view)
+        try writers.move(to: target, now: store.now(), in: &transaction)
       }
       try Operations.removeGroups(ofMove: id, in: &transaction)
     }
@@ -147,7 +155,7 @@ package struct VolumeMover {
     let plan = try? node.map {
       try VolumeMovePlan(moving: try unlocked.view.findVolume(name), to: $0, in: unlocked.view)
     }
-    guard let node, let plan, Set(plan.volumes.map(\.id)).isSubset(of: copied.map(\.id)) else {
+    guard let node, let plan, Set((plan.volumes + plan.shared).map(\.id)).isSubset(of: copied.map(\.id)) else {
       throw WarrenError(.conflict, "volume \(name) can no longer be moved to node \(target) as planned")
     }
     try transaction.check(node)
@@ -160,7 +168,8 @@ package struct VolumeMover {
     var node = try view.findNode(NodeID(operation.subject))
     let kept = Set(operation.findings.filter { $0.kind == .kept }.map(\.object.name))
     let left = view.volumes.filter {
-      $0.nodeID == node.id && !$0.isPath && $0.disposal == nil && !kept.contains($0.name)
+      $0.nodeID == node.id && !$0.isPath && $0.shared == nil && $0.disposal == nil && !kept.contains($0.name)
+        && !view.isCache($0)
     }
     // Wait while any of the node's volumes is locked, since it may have to move together with the next volume.
     if left.contains(where: { $0.transfer != nil }) { return .waitsForLock }
@@ -175,6 +184,7 @@ package struct VolumeMover {
     node.drainDeadline = deadline
     node.drainedByAdministrator = true
     try transaction.put(node)
+    try WriterGroup.moveAll(now: store.now(), in: &transaction)
     return .drained
   }
 }

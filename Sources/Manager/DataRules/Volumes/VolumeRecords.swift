@@ -55,9 +55,9 @@ package enum VolumeRecords {
 
   package static func discard(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {
     try transaction.remove(volume)
-    // Do not add the volumes of one-off commands to `discardedVolumes`. They would push more important names out of
-    // that list, and no service would reuse such a volume anyway.
-    if volume.disposal != nil, volume.owner?.isRenewed == false { return }
+    // Do not add caches or the volumes of one-off commands to `discardedVolumes`. They would push more important names
+    // out of that list, and no service would reuse such a volume anyway.
+    if volume.disposal != nil, volume.owner?.isRenewed == false || transaction.view.isCache(volume) { return }
     // This record never had data. Marking its name as discarded could hide a directory that a restored store lacks.
     if volume.nodeID == nil, volume.kind == .relativeCopy || transaction.view.isOpen(volume) { return }
     try noteDiscard(of: volume, now: now, in: &transaction)
@@ -78,6 +78,8 @@ package enum VolumeRecords {
   static func unbind(_ record: ClusterVolume, _ rebinding: Rebinding, in transaction: inout StoreTransaction) throws
     -> [Finding]
   {
+    var record = record
+    record.shared = nil
     let findings = try rebinding.repoint(
       record, to: VolumeID.random().rawValue, on: nil, hasData: false, in: &transaction)
     if record.isPath || record.kind == .anonymous { try transaction.remove(record) }
@@ -195,6 +197,12 @@ extension ClusterVolume {
     if isPath, superseded != nil {
       throw WarrenError(
         .failedPrecondition, "\(name) cannot be \(action); it is your own \(placeText); read the files there")
+    }
+    if shared?.mounts.isEmpty == false {
+      throw WarrenError(
+        .failedPrecondition,
+        "\(name) cannot be \(action); it is on a shared file system, whose files Warren leaves to you; "
+          + "its services move with a drain or a constraint")
     }
     if isPath {
       throw WarrenError(

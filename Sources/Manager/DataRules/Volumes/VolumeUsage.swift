@@ -89,7 +89,7 @@ extension StoreView {
   /// even if that node has not been chosen yet.
   func commonVolume(of service: ClusterService) -> String? {
     service.volumeNames(ofSlot: 1).filter(service.volumeNames(ofSlot: 2).contains).first {
-      volume(named: $0)?.options.isShared != true
+      volume(named: $0)?.isSpread(for: service.spec.name) != true
     }
   }
 
@@ -157,14 +157,16 @@ package enum VolumeUsage {
     }
   }
 
-  /// - Throws: `failedPrecondition` when the node is up and runs pinned tasks, unless the removal is forced.
+  /// - Throws: `failedPrecondition` when the node is up and runs pinned tasks, or is down and may still write to shared
+  ///   storage, unless the removal is forced.
   package static func volumeNotes(
     forRemovalOf node: ClusterNode, force: Bool, in view: StoreView
   ) throws(WarrenError) -> [String] {
-    let names = view.volumes.filter { $0.nodeID == node.id }.map(\.name)
+    let names = view.volumes.filter { $0.nodeID == node.id && $0.shared == nil && !view.isCache($0) }.map(\.name)
     let list = names.abridged(to: 50)
     let pinned = view.tasks(onNode: node.id).filter {
-      $0.staysDuringDrain && $0.isMeantToRun && !$0.status.state.isTerminal
+      $0.withoutDisposableVolumes(of: view.service($0.serviceID)?.spec).staysDuringDrain && $0.isMeantToRun
+        && !$0.status.state.isTerminal
     }
     if !force, node.state == .ready, let task = pinned.map(\.displayName).min() {
       throw WarrenError(
@@ -172,14 +174,25 @@ package enum VolumeUsage {
         "node \(node.id) stays; \(task) can run nowhere else, because its data is there\(names.isEmpty ? "" : " (volumes: \(list))"); "
           + "run 'warren node drain \(node.id) --move-volumes' first, or use --force")
     }
+    let waiting = view.volumes.filter { record in
+      record.nodeID == node.id && record.shared != nil && record.standby == nil
+        && record.lastUsers.contains { view.service(named: $0.service) != nil && !record.isSpread(for: $0.service) }
+    }
+    if !force, node.state != .ready, !waiting.isEmpty {
+      throw WarrenError(
+        .failedPrecondition,
+        "node \(node.id) stays; the writers of \(waiting.map(\.name).sorted().abridgedList) would start elsewhere, "
+          + "while its own may still write; turn it off, and use --force")
+    }
     return names.isEmpty
       ? [] : ["these volumes stay on the disk of \(node.id): \(list); their tasks wait until 'warren volume release'"]
   }
 
-  /// Returns the volume records that a worker's report changes: volumes that now have data, and anonymous volumes that
-  /// the node has created.
+  /// Returns the volume records that a worker's report changes: volumes that now have data, anonymous volumes that
+  /// the node has created, and caches that the task has left behind.
   package static func volumes(after report: TaskStatus, of task: ClusterTask, in view: StoreView) -> [ClusterVolume] {
-    volumesMounted(report, of: task, in: view) + pathsMounted(report, of: task, in: view)
+    let mounted = volumesMounted(report, of: task, in: view) + pathsMounted(report, of: task, in: view)
+    return DisposableVolumes.trashingLeftovers(after: report, of: task, changed: mounted, in: view)
   }
 
   /// The path records that now have data. A 0.2.0 worker reports no mounts, so infer them if the container has run.

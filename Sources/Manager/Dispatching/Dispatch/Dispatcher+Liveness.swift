@@ -9,6 +9,8 @@ extension Dispatcher {
   /// retries within 8 s, plus 2 s for each unresponsive manager that it dials. Since there is a leader, only a minority
   /// of the managers can be unresponsive.
   static func freshGrace(managers: Int) -> Duration { .seconds(10 + 2 * ((max(managers, 1) - 1) / 2)) }
+  /// The time allowed between the first and the last link of a site coming back.
+  private static let linkDelay = Duration.seconds(10)
   /// The grace period after a cluster was recovered or restored. It is long because an administrator may have to give
   /// the workers the manager's new address.
   private static let refoundedGrace = Duration.seconds(600)
@@ -80,7 +82,9 @@ extension Dispatcher {
   func expectAll(_ view: StoreView) {
     let grace = max(usualGrace, Self.refoundedGrace(of: view, now: store.now()))
     for node in view.nodes where node.state == .ready && node.isWorker {
-      if sessions[node.id] == nil, absences[node.id] == nil { noteAbsence(of: node.id, grace: grace) }
+      if sessions[node.id] == nil, absences[node.id] == nil {
+        noteAbsence(of: node.id, grace: node.isExpectedBack ? grace + Self.linkDelay : grace)
+      }
     }
   }
 

@@ -4,6 +4,7 @@ package import Logging
 package import ManagerCore
 import Metrics
 import NodeMembership
+import Orchestration
 package import Protection
 import ServiceLifecycle
 
@@ -44,7 +45,7 @@ package actor Dispatcher {
   /// The running grace periods of nodes whose worker has no session.
   var absences: [NodeID: Absence] = [:]
   /// Node registrations that could not be stored when the session opened, because the Raft log had no disk space.
-  private var postponed: [NodeID: Registration] = [:]
+  private(set) var postponed: [NodeID: Registration] = [:]
   var reports = ReportQueue()
   /// Serializes the decisions to mark nodes down.
   let decisions = TurnQueue()
@@ -60,7 +61,7 @@ package actor Dispatcher {
     let grace: Duration
   }
 
-  private struct Registration {
+  struct Registration {
     let node: ClusterNode
     let isHere: Bool
     let isManager: Bool?
@@ -187,8 +188,14 @@ package actor Dispatcher {
       }
       var registered = NodeRegistration.arrived(node, stored: stored, hasManagerCertificate: isManager)
       registered.meta = stored?.meta ?? Meta()
+      registered = ReturningNodes.noteReturn(of: registered, stored: stored, now: store.now())
       if registered != stored { try transaction.put(registered) }
-      for other in NodeRegistration.expected(with: stored, in: transaction.view) { try transaction.put(other) }
+      let view = transaction.view
+      for other in ReturningNodes.expected(
+        with: stored, among: view.nodes, tasks: view.tasks(onNode:))
+      {
+        try transaction.put(other)
+      }
     }
     if let faults = node.faults, faults != store.view.node(node.id)?.faults ?? NodeFaults() {
       try await store.update { try NodeReports.record(faults, of: node.id, in: &$0) }

@@ -13,6 +13,7 @@ package enum ImageRecords {
       record.originDigest = ""
     }
     record.digests = loaded.digests
+    record.layers = transaction.view.supports(.survival) ? loaded.layers : []
     record.archiveBytes = loaded.archiveBytes
     record.lastUser = ""
     record.unusedSince = nil

@@ -36,8 +36,7 @@ struct ImageRetention {
       let isDue = now - since >= Self.period || record.isReplaced || isReplaced(record, in: view)
       let yieldsSpace = !record.lastUser.isEmpty || now - since >= Self.periodBeforeFirstUse
       for node in record.nodes.compactMap(view.node) {
-        let isShortOfSpace = node.faults?.isDiskLow == true || !node.diskPressure.isEmpty
-        if isDue || yieldsSpace && isShortOfSpace { expired[node.id, default: []].append(record.id.rawValue) }
+        if isDue || yieldsSpace && node.isShortOfSpace { expired[node.id, default: []].append(record.id.rawValue) }
       }
     }
     return expired

@@ -31,6 +31,11 @@ extension StoreView {
     return images.filter { $0.name == name }.sorted(on: \.id)
   }
 
+  /// Whether other nodes may copy this image from the node.
+  package func isRecorded(_ image: NodeImage, on node: NodeID) -> Bool {
+    images[Identifier(image.reference)].map { $0.matches(image) && $0.nodes.contains(node) } ?? false
+  }
+
   /// The last check of the service's image; nil if the service's image has changed since that check.
   package func imageCheck(of service: ClusterService) -> ImageCheck? {
     service.spec.stack.flatMap(stack)?.imageChecks.first {
@@ -51,4 +56,8 @@ extension StoreView {
       return record?.nodes.contains(node.id) ?? (node.memberID != 0 || !keepsRecords)
     }.map(\.id)
   }
+}
+
+extension ClusterNode {
+  package var isShortOfSpace: Bool { faults?.isDiskLow == true || !diskPressure.isEmpty }
 }

@@ -18,7 +18,7 @@ package struct CopyProgress: Sendable, Equatable {
 
 /// The store before and after a dry run of a Compose file's deploy. The plan is kept only in memory, so nothing from
 /// the file is stored if the rehearsal of the update fails.
-package typealias FilePlan = (basis: StoreView, planned: StoreView)
+package typealias FilePlan = (basis: StoreView, planned: StoreView, mountChanges: [MountChange])
 
 /// In-memory state that the leader's operations share with API calls. This state changes too often to go into the Raft
 /// log.

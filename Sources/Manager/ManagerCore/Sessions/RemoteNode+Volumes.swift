@@ -56,6 +56,20 @@ extension RemoteNode {
     try await volumes(.listTrash(.with { $0.sizes = withSizes }))
   }
 
+  func probeMounts(_ query: MountQuery) async throws -> [String: NodeMount] {
+    var mounts: [String: NodeMount] = [:]
+    try await perform(.probeMounts(query.wire)) { output in
+      guard case .mounts(let answer) = output else { return }
+      for path in query.paths {
+        guard let mount = answer.mounts[path], (mount.point + mount.type + mount.source).utf8.count <= 8192 else {
+          continue
+        }
+        mounts[path] = NodeMount(wire: mount)
+      }
+    }
+    return mounts
+  }
+
   func surveyData(paths: [String]) async throws -> NodeData {
     var data = NodeData()
     var survey = Warren_V1_SurveyOperation()

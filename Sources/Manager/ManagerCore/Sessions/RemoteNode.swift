@@ -69,9 +69,34 @@ struct RemoteNode: NodeOperations {
   }
 
   func exportImage(_ reference: String) async throws -> AsyncThrowingStream<[UInt8], any Error> {
-    try await begin(.exportImage(.with { $0.reference = reference })).stream { output in
+    try await export(reference, isPulled: false)
+  }
+
+  func exportPulledImage(_ reference: String) async throws -> AsyncThrowingStream<[UInt8], any Error> {
+    try await export(reference, isPulled: true)
+  }
+
+  private func export(_ reference: String, isPulled: Bool) async throws -> AsyncThrowingStream<[UInt8], any Error> {
+    var request = Warren_V1_ShareImageRequest()
+    request.reference = reference
+    request.pulled = isPulled
+    return try await begin(.exportImage(request)).stream { output in
       if case .archive(let piece) = output { Array(piece) } else { nil }
     }
+  }
+
+  func loadSpare(_ archive: AsyncThrowingStream<[UInt8], any Error>, isPulled: Bool) async throws {
+    var load = Warren_V1_LoadOperation()
+    load.spare = true
+    load.pulled = isPulled
+    let input = Self.input { write in for try await chunk in archive { try await write(chunk) } }
+    _ = try await images(.loadImages(load), input: input)
+  }
+
+  func pullSpare(_ reference: String, login: RegistryLogin?) async throws -> Bool {
+    let outputs = try await workers.begin(.pullSpare(reference), on: node, login: login)
+    guard case .hasSpare_p(let answer)? = try await outputs.next() else { throw ConnectedWorkers.lost(node) }
+    return answer
   }
 
   func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<

@@ -21,6 +21,7 @@ package enum NodeReports {
     }
     faults.failedHelpers = faults.failedHelpers.prefix(8).map { $0.clipped(toBytes: 64) }
     faults.unfinishedTakeovers = faults.unfinishedTakeovers.prefix(64).map { $0.clipped(toBytes: 64) }
+    if !transaction.view.supports(.survival) { faults.isTakeoverRunning = false }
     faults.dashboardProblem = faults.dashboardProblem.clipped(toBytes: 300)
     faults.largestItems = faults.largestItems.prefix(NodeFaults.mostLargestItems).map { item in
       var item = item
@@ -34,7 +35,10 @@ package enum NodeReports {
       var disk = disk
       disk.directory = disk.directory.clipped(toBytes: 200)
       disk.fileSystem = disk.fileSystem.clipped(toBytes: 32)
-      disk.services = disk.services.prefix(64).filter { transaction.view.service(named: $0) != nil }
+      if disk.state == .stalled, !transaction.view.supports(.survival) { disk.state = .silent }
+      // A failover depends on the services of a stalled disk.
+      let mostServices = disk.state == .stalled ? ClusterNode.mostTasks : 64
+      disk.services = disk.services.prefix(mostServices).filter { transaction.view.service(named: $0) != nil }
       disk.paths = disk.paths.prefix(3).map { $0.clipped(toBytes: 200) }
       // A daemon that has restarted no longer knows when the disk ran out of space.
       return disk.continuing(node.faults?.disks ?? [])

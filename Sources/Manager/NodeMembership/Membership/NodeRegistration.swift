@@ -1,5 +1,4 @@
 package import ClusterModel
-package import ClusterStore
 import Orchestration
 
 /// Computes a node's record when its worker connects or goes away. Pure; the caller stores only differences, so a
@@ -43,26 +42,10 @@ package enum NodeRegistration {
     announced.memberID == (stored.isManager ? stored.memberID : 0)
   }
 
-  /// Returns the workers to mark as ready when `arrived` is the first to return after all workers were down, as in a
-  /// partition or a power cut. These are the workers whose tasks may still be running. Marking them gives them the same
-  /// grace period as after a leader change, before their tasks are moved to `arrived`.
-  package static func expected(with arrived: ClusterNode?, in view: StoreView) -> [ClusterNode] {
-    guard let arrived, arrived.state == .down else { return [] }
-    let others = view.nodes.filter { $0.isWorker && $0.id != arrived.id }
-    guard others.allSatisfy({ $0.state == .down }) else { return [] }
-    return others.filter { view.tasks(onNode: $0.id).contains { $0.isMeantToRun && $0.status.isUp } }.map { worker in
-      var worker = worker
-      worker.state = .ready
-      worker.downAt = nil
-      worker.message = ""
-      return worker
-    }
-  }
-
   package static func wentAway(_ stored: ClusterNode, silentFor grace: Duration, at now: Timestamp) -> ClusterNode {
     var node = stored
     node.state = .down
-    node.downAt = now
+    node.downAt = stored.isExpectedBack ? stored.downAt : now
     let silence = stored.orderedRestart == nil ? "for \(grace.components.seconds) s" : "since it was to restart"
     node.message = stored.isRebooting ? "it has shut down" : "its worker has not been heard from \(silence)"
     return node

@@ -86,10 +86,11 @@ struct BackupCoverage {
         task.revision == service.revision || !task.status.state.isTerminal
       else { continue }
       for binding in task.allVolumes(imageVolumes: task.status.anonymousVolumes) + task.paths {
-        let use = Use(
+        var use = Use(
           service: service.spec.name, writes: task.spec.container.mount(at: binding.target)?.readOnly != true,
           ofMount: service.spec.backups[binding.target.normalisedPath]?.ifItHasMethod,
           ofService: service.spec.backups[BackupPolicy.everyTarget]?.ifItHasMethod)
+        if binding.isAnonymous, service.spec.isDisposable { use.ofMount = BackupPolicy(.off) }
         if use.writes || use.ofMount != nil { uses[binding.volumeID, default: []].append(use) }
       }
     }
@@ -110,7 +111,8 @@ struct BackupCoverage {
 
   private static func entry(of volume: ClusterVolume, _ uses: [Use], in view: StoreView) -> Entry {
     let use = deciding(uses, of: volume)
-    let inherited = use == nil ? volume.inheritedBackup : use?.policy
+    let unused = view.isCache(volume) ? BackupPolicy(.off) : volume.inheritedBackup
+    let inherited = use == nil ? unused : use?.policy
     let policy = volume.backup ?? inherited
     let owners = [volume.labels[ServiceSpec.stackLabel], volume.origin?.project].compactMap(\.self)
     let stacks = (owners + volume.lastUsers.reversed().map(\.stack)).filter { !$0.isEmpty }
@@ -129,10 +131,23 @@ struct BackupCoverage {
     if volume.kind == .superseded, policy == nil { return "it was superseded by a failover" }
     if let obstacle = volume.obstacleToBackups { return obstacle }
     if volume.hold == .lost || volume.nodeID == nil { return "its data is on no node" }
+    if policy?.method ?? volume.backupMethod == .copy, hasSpreadWriters(volume, in: view) {
+      return
+        "its writers run on several nodes, so no copy is of one moment; "
+        + "to save it anyway: warren volume update \(volume.backupName.shellWord) --backup-live"
+    }
     guard volume.kind == .absolutePath, policy == nil else { return nil }
     let outer = view.outermost(volume)
     if outer.id != volume.id { return "it is a part of \(outer.backupName), and has no backup of its own" }
     return "it is an absolute path; cover it with 'warren volume update \(volume.backupName.shellWord) --backup'"
+  }
+
+  static func hasSpreadWriters(_ volume: ClusterVolume, in view: StoreView) -> Bool {
+    (volume.shared?.spreadUsers ?? []).compactMap(view.service(named:)).contains { service in
+      service.spec.task.container.mounts.contains {
+        !$0.readOnly && ($0.dataPath ?? $0.source) == (volume.isPath ? volume.path : volume.name)
+      }
+    }
   }
 
   /// Groups the data that must be copied at the same moment. A group is named after its first member.

@@ -81,7 +81,9 @@ extension StoreChange {
     switch self {
     case .backupDestination, .volume: true
     case .cluster(let old, let new): old?.dataRecovery != new?.dataRecovery
-    case .service(let old, let new): old?.spec.backups ?? [:] != new?.spec.backups ?? [:]
+    case .service(let old, let new):
+      old?.spec.backups ?? [:] != new?.spec.backups ?? [:]
+        || old?.spec.isDisposable ?? false != new?.spec.isDisposable ?? false
     default: false
     }
   }

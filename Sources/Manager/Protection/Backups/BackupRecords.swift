@@ -9,7 +9,8 @@ package enum BackupRecords {
     let view = transaction.view
     let isUsed =
       !view.backupDestinations.isEmpty || !view.backupRecords.isEmpty
-      || view.services.contains { !$0.spec.backups.isEmpty } || view.volumes.contains { $0.inheritedBackup != nil }
+      || view.services.contains { !$0.spec.backups.isEmpty || $0.spec.isDisposable }
+      || view.volumes.contains { $0.inheritedBackup != nil }
     guard isUsed else { return }
     let coverage = BackupCoverage(view)
     for entry in coverage.entries where entry.inherited != entry.item.volume.inheritedBackup {
@@ -87,7 +88,8 @@ package enum BackupRecords {
   ) throws -> VolumeID {
     var volume = try transaction.view.findVolume(name)
     try policy?.validate()
-    if let policy, policy.method != .off, let obstacle = volume.obstacleToBackups {
+    let obstacle = volume.obstacleToBackups ?? DisposableVolumes.obstacleToProtection(of: volume, in: transaction.view)
+    if let policy, policy.method != .off, let obstacle {
       throw WarrenError(.failedPrecondition, "volume \(volume.name) cannot be backed up; \(obstacle)")
     }
     if volume.backup == policy { return volume.id }

@@ -48,13 +48,15 @@ package enum ProtectionGaps {
     let saved = coverage.entries.filter { $0.exclusion == nil }.map(\.item.volume)
     return coverage.entries.compactMap { entry in
       let record = entry.item.volume
-      guard record.kind == .absolutePath, record.backup ?? entry.inherited == nil,
+      let isSpread = BackupCoverage.hasSpreadWriters(record, in: view)
+      let policy = record.backup ?? entry.inherited
+      guard record.kind == .absolutePath, policy == nil || isSpread && policy?.method == .copy,
         !saved.contains(where: record.isInside)
       else { return nil }
       let users = record.lastUsers.compactMap { view.service(named: $0.service) }
       guard let writer = users.first(where: { $0.spec.task.writtenPaths.contains(record.path) }) else { return nil }
       let summary = "no backup covers \(record.placeText), which \(writer.spec.name) writes to"
-      let command = "warren volume update \(record.id) --backup, or --no-backup"
+      let command = "warren volume update \(record.id) \(isSpread ? "--backup-live" : "--backup"), or --no-backup"
       return gap("path-not-backed-up", record.backupName, summary, command)
     }
   }

@@ -25,18 +25,13 @@ struct DrillPlan: Sendable {
     var imageVolumes: [String] = []
   }
 
-  struct Volume: Sendable {
-    /// The name of the production volume or path that this scratch volume replaces in the copy.
-    let source: String
-    var record: ClusterVolume
-    /// In a drill, the snapshot to restore into the volume. If this and `original` are nil, the volume starts empty.
-    let snapshot: BackupSnapshot?
-    /// The live data that is copied into the volume in a rehearsal.
-    let original: ClusterVolume?
-    /// The name of the file or directory in the volume that holds the data; empty if the data is at the volume's root.
-    let fileName: String
-    /// Whether the original data is mounted through an overlay that receives all writes, instead of being copied.
-    var isOverlay = false
+  /// Which version of a project's mounted files a rehearsal gets.
+  enum Files {
+    /// The files as they are on the nodes now.
+    case live
+    /// The files that the deploy itself carries, and these changes of the others. The live files cannot tell two
+    /// deploys apart.
+    case deployed([MountChange])
   }
 
   /// Where a backed-up database dump is mounted for the verify command, as the file `dump`. It needs its own directory,
@@ -44,23 +39,22 @@ struct DrillPlan: Sendable {
   static let dumpDirectory = "/warren-drill"
 
   private(set) var services: [Service] = []
-  private(set) var volumes: [Volume] = []
+  private var scratch: DrillVolumes
   private(set) var skipped: [Finding] = []
   /// Maps the name of each running service that a rehearsal leaves out to the reason.
   private(set) var leftOut: [String: String] = [:]
+  /// The members of `leftOut` whose node is not up.
+  private(set) var awaitsNode: Set<String> = []
+  private var files = Files.live
   /// The names of the stack's volumes and paths that have a backup at the destination.
   private var saved: Set<String> = []
   private var networks: [String: ClusterNetwork] = [:]
   private let name: String
   private let view: StoreView
-  private let snapshots: [VolumeID: BackupSnapshot]
   private let isRehearsal: Bool
-  /// In a drill, the volumes and paths that should have a backup. In a rehearsal, the volumes and paths to copy.
-  private let covered: [ClusterVolume]
-  /// The members of `covered` that a rehearsal mounts through an overlay instead of copying them.
-  private var overlaid: Set<VolumeID> = []
 
-  private var labels: [String: String] { [ServiceSpec.stackLabel: name, Drill.label: name] }
+  var volumes: [DrillVolumes.Volume] { scratch.all }
+  private var labels: [String: String] { scratch.labels }
 
   /// - Parameter name: the stack name of the copy.
   /// - Throws: if data that is meant to be backed up has no snapshot, or nothing would be tested.
@@ -71,7 +65,7 @@ struct DrillPlan: Sendable {
     self.name = name
     self.view = view
     isRehearsal = false
-    covered = BackupCoverage(view).covered(by: destination).map(\.item.volume)
+    let covered = BackupCoverage(view).covered(by: destination).map(\.item.volume)
     let originals = view.services(ofStack: stack).filter { !$0.deleting }
     let resolver = MountResolver(view)
     let mounted = originals.flatMap(resolver.data).map(\.record)
@@ -84,7 +78,8 @@ struct DrillPlan: Sendable {
         || read.contains { $0.node == record.nodeID && record.hostPath.map($0.path.isWithin) == true }
     }
     let choice = SnapshotChoice(listing.snapshots, for: RestoreRequest(.stack, name: stack), in: view)
-    snapshots = choice.snapshots(of: needed)
+    let snapshots = choice.snapshots(of: needed)
+    scratch = DrillVolumes(ofCopy: name, restoring: snapshots, covering: covered)
     let fitness = SnapshotFitness(listing: listing, view: view)
     for record in needed {
       try fitness.requireNewest(snapshots[record.id], of: record)
@@ -92,7 +87,7 @@ struct DrillPlan: Sendable {
         try fitness.requireWhole(snapshot)
         try fitness.requireData(in: snapshot, of: record)
       }
-      let outermost = record.nodeID.flatMap { savedRecord(for: record, path: record.hostPath, on: $0) }
+      let outermost = record.nodeID.flatMap { scratch.savedRecord(for: record, path: record.hostPath, on: $0) }
       saved.insert((outermost ?? record).backupName)
     }
     try add(originals, resolver)
@@ -111,22 +106,23 @@ struct DrillPlan: Sendable {
   ///   - view: the store as it would be after the change.
   init(
     rehearsing stack: String, as name: String, without unfit: [String: String] = [:], uncopied: [String] = [],
-    in view: StoreView
+    files: Files = .live, in view: StoreView
   ) throws {
     self.name = name
     self.view = view
+    self.files = files
     isRehearsal = true
-    snapshots = [:]
     let originals = view.services(ofStack: stack).filter { !$0.deleting }
     let resolver = MountResolver(view)
     let written = view.services.flatMap(\.spec.task.writtenPaths)
     // Do not copy a path that no service writes to, such as a media library. It is mounted read-only instead.
-    covered = originals.flatMap(resolver.data).map(\.record).filter { record in
+    let covered = originals.flatMap(resolver.data).map(\.record).filter { record in
       record.isPath
         ? record.hasData && written.contains(where: record.path.isWithin)
         : record.hasData && record.kind != .mount || record.hostPath != nil
     }
-    overlaid = Set(UncopiedData(ofStack: stack, naming: uncopied, in: view).reasons.keys)
+    let overlaid = Set(UncopiedData(ofStack: stack, naming: uncopied, in: view).reasons.keys)
+    scratch = DrillVolumes(ofCopy: name, cloning: covered, overlaying: overlaid)
     leftOut = unfit
     try add(originals, resolver)
   }
@@ -181,6 +177,7 @@ struct DrillPlan: Sendable {
         continue
       }
       if isRehearsal, service.isMeantToRun, service.spec.schedule == nil { leftOut[name] = reason }
+      if node(of: service, data: data) == nil { awaitsNode.insert(name) }
       let result = isRehearsal ? "was not rehearsed" : "is skipped"
       skipped.append(Finding(.drillSkipped, ObjectName(.service, name), text: "\(name) \(result), because \(reason)"))
     }
@@ -271,6 +268,7 @@ struct DrillPlan: Sendable {
         name: network(for: membership.name), aliases: (membership.aliases + [spec.name]).distinct(by: \.self))
     }
     service.spec.task.networkAliases = []
+    if case .deployed = files { service.spec.task.container.options.livePaths = [] }
     let local = data.filter { $0.record.nodeID == nil || $0.record.nodeID == node }
     let ofImage = local.filter { spec.task.container.mount(at: $0.target) == nil }.distinct(by: \.target)
     service.spec.task.container.mounts = []
@@ -285,11 +283,7 @@ struct DrillPlan: Sendable {
   /// Adds a copy of an anonymous volume. The copy is anonymous too, so the new image sees the data only if it declares
   /// the same `VOLUME`.
   private mutating func addImageVolume(_ data: MountedData, to service: inout Service) {
-    let name = volume(for: data.record.backupName, on: service.node, from: nil, original: data.record)
-    guard let index = volumes.firstIndex(where: { $0.record.name == name }) else { return }
-    volumes[index].record.owner = .init(
-      serviceID: service.id, serviceName: service.spec.name, slot: 1, target: data.target)
-    volumes[index].record.addUser(.init(service.spec))
+    scratch.addAnonymous(data, for: service)
     let tasks = view.wantedTasks(of: service.original)
     if tasks.allSatisfy({ $0.status.anonymousVolumes.contains(data.target) }) {
       service.imageVolumes.append(data.target)
@@ -299,7 +293,14 @@ struct DrillPlan: Sendable {
   private mutating func add(_ mount: Mount, of record: ClusterVolume?, to service: inout Service) throws {
     let path = mount.dataPath ?? record?.hostPath
     let isWritten = path.map { path in view.services.flatMap(\.spec.task.writtenPaths).contains(where: path.isWithin) }
-    let saved = savedRecord(for: record, path: path, on: service.node)
+    let saved = scratch.savedRecord(for: record, path: path, on: service.node)
+    if case .deployed(let changes) = files,
+      let change = changes.first(where: { $0.service == service.original.spec.name && $0.target == mount.target }),
+      path == nil || change.node == service.node
+    {
+      let copy = try scratch.copyOf(mount, of: record, at: path, with: change, on: service.node)
+      return service.spec.task.container.mounts.append(copy)
+    }
     let needsScratchVolume = mount.kind == .volume || saved != nil || isWritten == true
     guard needsScratchVolume else {
       var kept = mount
@@ -312,18 +313,12 @@ struct DrillPlan: Sendable {
     var copy = Mount(kind: .volume, target: mount.target, readOnly: mount.readOnly)
     copy.noCopy = mount.noCopy || mount.kind == .bind
     let source = record?.backupName ?? path ?? "\(service.original.spec.name):\(mount.target)"
-    let hasSnapshotOfFiles = saved.flatMap { snapshots[$0.id] }.map { $0.kind != .dump } == true
+    let hasSnapshotOfFiles = saved.flatMap { scratch.snapshots[$0.id] }.map { $0.kind != .dump } == true
     if let saved, isRehearsal || hasSnapshotOfFiles {
-      let fileName = saved.hostPath == nil ? "" : "files"
-      let inner = saved.hostPath.flatMap { path?.dropFirst($0.count) } ?? ""
-      copy.source = volume(
-        for: saved.backupName, on: service.node, from: snapshots[saved.id], original: isRehearsal ? saved : nil,
-        as: fileName)
-      copy.subpath = [fileName + inner, mount.subpath].filter { !$0.isEmpty }.joined(separator: "/")
       service.restored.insert(saved.backupName)
-      return service.spec.task.container.mounts.append(copy)
+      return service.spec.task.container.mounts.append(scratch.copyOf(mount, at: path, in: saved, on: service.node))
     }
-    copy.source = volume(for: source, on: service.node, from: nil)
+    copy.source = scratch.volume(for: source, on: service.node, from: nil)
     service.spec.task.container.mounts.append(copy)
     if isRehearsal {
       if path != nil, record == nil { service.caveats.append("its \(mount.target) is empty in the copy") }
@@ -334,11 +329,11 @@ struct DrillPlan: Sendable {
       if record?.hasData == true, !isOptedOut { service.caveats.append("no backup covers its \(mount.target)") }
       return
     }
-    guard let dump = snapshots[saved.id] else {
+    guard let dump = scratch.snapshots[saved.id] else {
       throw WarrenError(.notFound, "\(saved.backupName) has no backup that can be restored; run 'warren backup run'")
     }
     guard service.spec.task.container.mount(at: Self.dumpDirectory) == nil else { return }
-    let holder = volume(for: "the dump of \(saved.backupName)", on: service.node, from: dump, as: "dump")
+    let holder = scratch.volume(for: "the dump of \(saved.backupName)", on: service.node, from: dump, as: "dump")
     service.spec.task.container.mounts.append(
       Mount(kind: .volume, source: holder, target: Self.dumpDirectory, readOnly: true))
     if service.verifyCommands.isEmpty {
@@ -346,37 +341,6 @@ struct DrillPlan: Sendable {
     } else {
       service.restored.insert(saved.backupName)
     }
-  }
-
-  /// Returns the volume or path whose backup contains a mount's files. For nested paths, that is the outermost one.
-  private func savedRecord(for record: ClusterVolume?, path: String?, on node: NodeID) -> ClusterVolume? {
-    guard let path else { return covered.first { $0.id == record?.id } }
-    let around = covered.filter { $0.nodeID == node && $0.hostPath.map(path.isWithin) == true }
-    // Prefer a copied directory to an overlay. An overlay is not a point-in-time view, which a database needs even if
-    // it lies inside an overlaid directory such as a media library.
-    let copied = around.filter { !overlaid.contains($0.id) }
-    return (copied.isEmpty ? around : copied).min {
-      ($0.hostPath?.count ?? 0, $0.id) < ($1.hostPath?.count ?? 0, $1.id)
-    }
-  }
-
-  /// - Returns: the name of the scratch volume.
-  private mutating func volume(
-    for source: String, on node: NodeID, from snapshot: BackupSnapshot?, original: ClusterVolume? = nil,
-    as fileName: String = ""
-  ) -> String {
-    if let known = volumes.first(where: { $0.source == source && $0.record.nodeID == node }) {
-      return known.record.name
-    }
-    var record = ClusterVolume(id: .random(), name: "\(name)_\(volumes.count + 1)")
-    record.labels = labels
-    record.nodeID = node
-    record.hasData = snapshot != nil || original != nil
-    record.backup = BackupPolicy(.off)
-    var volume = Volume(source: source, record: record, snapshot: snapshot, original: original, fileName: fileName)
-    volume.isOverlay = original.map { overlaid.contains($0.id) } ?? false
-    volumes.append(volume)
-    return record.name
   }
 
   private mutating func network(for original: String) -> String {

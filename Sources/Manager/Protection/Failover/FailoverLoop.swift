@@ -26,7 +26,6 @@ package struct FailoverLoop: Sendable {
   }
 
   private static let pollInterval = Duration.milliseconds(400)
-  private static let retryDelay = Duration.seconds(30)
 
   private var store: ClusterStore { context.store }
 
@@ -37,9 +36,14 @@ package struct FailoverLoop: Sendable {
     obstacles.withLockedValue { $0 = [:] }
   }
 
-  /// - Returns: whether any standby group that has automatic failover has lost its primary.
+  /// - Returns: whether any primary is shutting down, or a group that has automatic failover has lost its primary.
   @discardableResult
   func pass() async -> Bool {
+    let leaving = store.view.standbyGroups.filter {
+      $0.move == nil && store.view.hasPrimary($0)
+        && store.view.node($0.primary)?.isRebooting == true
+    }
+    for group in leaving { try? await noteShutdown(of: group) }
     let groups = store.view.groupsWithoutPrimary.filter { $0.policy.failover == .auto }
     obstacles.withLockedValue { $0 = $0.filter { groups.map(\.id).contains($0.key) } }
     await withDiscardingTaskGroup { tasks in
@@ -50,28 +54,33 @@ package struct FailoverLoop: Sendable {
         }
       }
     }
-    return !groups.isEmpty
+    return !groups.isEmpty || !leaving.isEmpty
+  }
+
+  /// Counts a primary as lost as soon as it has given its lease back, long before its silence would show that.
+  private func noteShutdown(of group: StandbyGroup) async throws {
+    guard store.view.isReady(group.standbyNode),
+      try await context.readReplica(of: group)?.isFinal(in: group, store.view) == true
+    else { return }
+    try await context.update { transaction in
+      try transaction.check(group)
+      var lost = group
+      lost.fault = PrimaryFault(.shutdown, since: store.now())
+      try transaction.put(lost)
+    }
   }
 
   /// - Returns: why the failover has not started, or nil.
   private func start(_ group: StandbyGroup) async -> String? {
     let view = store.view
-    if let obstacle = storedObstacle(to: group, in: view) { return obstacle }
+    if let obstacle = AutomaticFailover.storedObstacle(to: group, in: view, now: store.now()) { return obstacle }
     do {
       let plan = try FailoverPlan(group, in: view)
       let reading = try await context.readReplica(of: group)
-      let replica = reading.map {
-        Promotion.Replica(
-          epoch: $0.replica.epoch, generation: $0.replica.generation, isFenced: $0.replica.isFenced,
-          age: max($0.replica.age, store.now() - $0.dataTime))
-      }
+      var replica = reading?.state(at: store.now())
+      replica?.isFinal = reading?.isFinal(in: group, view) == true
       if let obstacle = await leaseObstacle(group, replica) { return "\(obstacle)" }
-      if let reading, !group.isReady(reading.replica) {
-        return "its standby is from before its services were first healthy"
-      }
-      var request = try plan.request(with: reading)
-      if !request.emptyVolumes.isEmpty { return "\(request.emptyVolumes.abridgedList) has no copy yet" }
-      request.isAutomatic = true
+      let request = try AutomaticFailover.request(of: plan, with: reading)
       guard !request.isSwitchover, let name = plan.volumes.first?.name else { return nil }
       try await context.update { transaction in
         try transaction.check(group)
@@ -82,33 +91,6 @@ package struct FailoverLoop: Sendable {
     } catch {
       return (error as? WarrenError)?.message ?? "the standby's node did not answer"
     }
-  }
-
-  /// Whether the promotion was tried since the primary failed.
-  /// - Parameter fault: when a primary that is up began to fail.
-  private static func belongsToOutage(_ promotion: ClusterOperation, of primary: ClusterNode?, fault: Timestamp?)
-    -> Bool
-  {
-    if let fault { return promotion.meta.createdAt >= fault }
-    guard let primary else { return true }
-    // The version alone is not enough, because a down node's record changes too, for example with a drain.
-    return promotion.meta.version > primary.meta.version || promotion.meta.createdAt > primary.stateSince
-  }
-
-  private func storedObstacle(to group: StandbyGroup, in view: StoreView) -> String? {
-    if view.unfinishedFailover(of: group.id) != nil { return "\(Promotion.Obstacle.underWay)" }
-    let fault = view.isReady(group.primary) ? group.fault : nil
-    if let fault, store.now() - fault.since < fault.grace { return "its node is given time to recover" }
-    let earlier = view.operations.filter {
-      $0.isPromotion && $0.failover?.group == group.id.rawValue && $0.failover?.epoch == group.epoch
-        && Self.belongsToOutage($0, of: view.node(group.primary), fault: fault?.since)
-    }
-    if earlier.contains(where: { $0.state == .cancelled }) { return "its failover was cancelled" }
-    if earlier.contains(where: { (.zero..<Self.retryDelay).contains(store.now() - $0.meta.updatedAt) }) {
-      return "its last failover failed (see: warren operation list)"
-    }
-    let placement = StandbyPlacement(view.volumes(of: group), in: view)
-    return FailoverPlan.obstacle(to: group, in: view) ?? group.standbyNode.flatMap(placement.obstacleToServing)
   }
 }
 

@@ -11,6 +11,10 @@ package struct FailoverPlan: Sendable {
   package let target: NodeID
   /// Whether the primary is still up. If so, the roles can be swapped without losing any writes.
   package let isSwitchover: Bool
+  private let view: StoreView
+
+  /// The volumes whose data the standby's copy replaces. The others are on shared storage.
+  var copied: [ClusterVolume] { volumes.filter { $0.shared == nil } }
 
   /// How much two readings of the same copy's timestamp may differ, given network delay and the leaders' clock skew.
   private static let timeTolerance = Duration.seconds(5)
@@ -22,6 +26,7 @@ package struct FailoverPlan: Sendable {
     volumes = view.volumes(of: group).sorted(on: \.name)
     target = group.standbyNode ?? group.primary
     isSwitchover = view.hasPrimary(group)
+    self.view = view
   }
 
   /// - Throws: `failedPrecondition` if the standby cannot take over, or the request no longer fits the situation.
@@ -50,6 +55,7 @@ package struct FailoverPlan: Sendable {
       return "its data has been replaced, and the standby has no copy of that"
     }
     guard view.isReady(target) else { return "node \(target), which has its standby, is down" }
+    if view.node(group.primary)?.isExpectedBack == true { return "node \(group.primary) is given a moment to return" }
     let placement = StandbyPlacement(volumes, in: view)
     if view.hasPrimary(group) { return placement.obstacleToServing(on: target) }
     // With the primary lost, check less strictly: recovering part of the data, or using a drained node, is better than
@@ -62,11 +68,17 @@ package struct FailoverPlan: Sendable {
   package func warnings(about reading: ReplicaReading?, in view: StoreView) -> [String] {
     guard let reading, !isSwitchover else { return [] }
     var texts: [String] = []
-    if !group.isReady(reading.replica) {
+    if copied.count < volumes.count, !reading.isFenced(in: group) {
+      texts.append("Nothing stops the writers on node \(group.primary). Unless it is off, the data gets two writers.")
+    }
+    if !copied.isEmpty, !group.isReady(reading.replica) {
       texts.append("The standby is from before its services were first healthy, so they may not start on it.")
     }
     if let obstacle = StandbyPlacement(volumes, in: view).hardwareObstacle(on: target) {
       texts.append("A service will not start: \(obstacle).")
+    }
+    if let shortage = FailoverRoom.shortage(of: group, in: view, now: reading.dataTime) {
+      texts.append("A service will not start: \(shortage.text).")
     }
     if view.node(target)?.availability == .drain { texts.append("Node \(target) is drained, and will be activated.") }
     return texts
@@ -85,18 +97,20 @@ package struct FailoverPlan: Sendable {
           + "look for earlier data with 'warren volume list --deleted', or use 'warren backup restore'")
     }
     request.dataTime = reading.dataTime
-    request.emptyVolumes = volumes.filter { !reading.replica.dataIDs.contains($0.dataID) }.map(\.name)
+    request.emptyVolumes = copied.filter { !reading.replica.dataIDs.contains($0.dataID) }.map(\.name)
+    request.isLossless = request.emptyVolumes.isEmpty && (copied.isEmpty || reading.isFinal(in: group, view))
     return request
   }
 
-  /// - Returns: the time up to which the standby has all writes.
+  /// - Returns: the request, with the time up to which the standby has all writes now.
   /// - Throws: `failedPrecondition` if more writes would be lost than the operator accepted.
-  func dataTime(of reading: ReplicaReading?, accepted: FailoverRequest) throws(WarrenError) -> Timestamp {
-    let current = try request(with: reading)
+  func confirm(_ accepted: FailoverRequest, with reading: ReplicaReading?) throws(WarrenError) -> FailoverRequest {
+    var current = try request(with: reading)
+    current.isAutomatic = accepted.isAutomatic
     if let time = current.dataTime, let oldest = accepted.dataTime, time + Self.timeTolerance >= oldest,
-      current.emptyVolumes == accepted.emptyVolumes
+      current.emptyVolumes == accepted.emptyVolumes, current.isLossless || !accepted.isLossless
     {
-      return time
+      return current
     }
     throw refusal("its standby is not the one that was confirmed; run 'warren volume failover' again")
   }

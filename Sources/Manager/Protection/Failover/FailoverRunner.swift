@@ -25,7 +25,10 @@ package struct FailoverRunner {
 
   package func run() async throws {
     let group = store.view.standbyGroups[StandbyGroupID(request.group)]
-    while [group?.primary, group?.standbyNode].compactMap(\.self).contains(where: context.isReconnecting) {
+    // A primary that has given its lease back is known to be gone.
+    while [request.isLossless ? nil : group?.primary, group?.standbyNode].compactMap(\.self).contains(
+      where: context.isReconnecting)
+    {
       report("waiting for nodes")
       try await context.pause()
     }
@@ -84,7 +87,7 @@ package struct FailoverRunner {
         try requireUnchanged(plan, in: $0).volumes
       }
       try await copy.sendRest()
-      return volumes
+      return volumes.filter { $0.shared == nil }
     }
     let copies = volumes.compactMap { $0.standbyLocation(on: plan.target, now: store.now()) }
     try await context.update { transaction in
@@ -109,11 +112,10 @@ package struct FailoverRunner {
     let reading = try await context.readReplica(of: group)
     try await context.update { transaction in
       let plan = try FailoverPlan(request, in: transaction.view)
-      var fenced = request
-      fenced.dataTime = try plan.dataTime(of: reading, accepted: request)
+      let fenced = try plan.confirm(request, with: reading)
       try transaction.advance(id) { operation in
         operation.work = .failOver(fenced, .promoting)
-        operation.copies = plan.volumes.map {
+        operation.copies = plan.copied.map {
           DataLocation(node: plan.target, dataID: VolumeID.random().rawValue, volume: $0.name)
         }
       }
@@ -124,8 +126,10 @@ package struct FailoverRunner {
   /// node may already have completed that step.
   private func promote() async throws {
     let view = store.view
-    let copies = try view.findOperation(id.rawValue).copies
-    guard let group = view.standbyGroups[StandbyGroupID(request.group)], let target = copies.first?.node,
+    let operation = try view.findOperation(id.rawValue)
+    let copies = operation.copies
+    guard let group = view.standbyGroups[StandbyGroupID(request.group)],
+      let target = copies.first?.node ?? operation.targetNode,
       view.node(target) != nil
     else { throw WarrenError(.failedPrecondition, "the standby was removed during the failover") }
     let volumes = try copies.map { try view.findVolume($0.volume) }

@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterStore
 import DataRules
 import ManagerCore
+import Orchestration
 
 /// The single transaction that completes a failover, by switching the volumes and their services to the standby.
 struct FailoverSwitch {
@@ -16,10 +17,19 @@ struct FailoverSwitch {
   func apply(in transaction: inout StoreTransaction) throws {
     let request = try transaction.view.findOperation(id.rawValue).failover
     let dataTime = request?.dataTime
+    let isLossless = request?.isLossless == true
     let promoted = try current(in: transaction.view, isSwitchover: dataTime == nil)
-    try moveUsers(of: promoted.map(\.old), in: &transaction)
+    let shared = try currentShared(in: transaction.view, isSwitchover: dataTime == nil)
+    try moveUsers(of: promoted.map(\.old) + shared, in: &transaction)
+    if let first = shared.first {
+      let writers = WriterGroup(of: first, graph: DataGraph(transaction.view), in: transaction.view)
+      try writers.moveRecords(to: target, now: now, in: &transaction)
+    }
     for data in promoted where data.old.isPath { try data.convertPath(with: rebinding, in: &transaction) }
     var findings = try activateTarget(in: &transaction)
+    findings += shared.map {
+      $0.finding(.moved, "\($0.name) has its writers on node \(target) now, with all of its data")
+    }
     var replaced: [DataLocation] = []
     for data in promoted {
       let record = transaction.view.volume(data.old.id) ?? data.old
@@ -31,13 +41,14 @@ struct FailoverSwitch {
       }
       findings += describe(data, after: request)
       if let dataTime {
-        findings.append(try supersede(data.old, dataTime: dataTime, in: &transaction))
+        findings += try supersede(data.old, dataTime: dataTime, isLossless: isLossless, in: &transaction)
       } else if let location = data.old.location(toTrash: true, now: now) {
         replaced.append(location)
       }
     }
-    if dataTime != nil { try orphanUsers(of: promoted.map(\.old), in: &transaction) }
-    let failover = StandbyGroup.Failover(at: now, from: group.primary, to: target, dataTime: dataTime)
+    if dataTime != nil { try orphanUsers(of: promoted.map(\.old) + shared, in: &transaction) }
+    let failover = StandbyGroup.Failover(
+      at: now, from: group.primary, to: target, dataTime: isLossless ? nil : dataTime)
     try StandbyGroups.swapRoles(of: group.id, to: target, after: failover, in: &transaction)
     for record in promoted.map(\.record) {
       findings += VolumeUsage.conflicts(ofUsersOf: record.id, in: transaction.view).map {
@@ -67,6 +78,18 @@ struct FailoverSwitch {
     }
   }
 
+  /// The members that are on shared storage. Throws if this failover no longer holds its claim on them.
+  private func currentShared(in view: StoreView, isSwitchover: Bool) throws -> [ClusterVolume] {
+    let stored = view.standbyGroups[group.id]
+    let records = view.volumes(of: group).filter { $0.shared != nil }
+    let isHeld = isSwitchover ? records.allSatisfy { $0.transfer != nil } : stored?.promotion?.operation == id
+    guard let changed = records.first(where: { !isHeld || stored?.epoch != group.epoch || $0.nodeID != group.primary })
+    else {
+      return records
+    }
+    throw WarrenError(.failedPrecondition, "\(changed.name) was changed during the failover; see: warren volume list")
+  }
+
   /// Moves whatever else ties the volumes' services to the old node: pinned slots, and volumes that have no data yet.
   private func moveUsers(of records: [ClusterVolume], in transaction: inout StoreTransaction) throws {
     try StandbyGroups.stopFollowers(of: records, to: target, now: now, in: &transaction)
@@ -76,13 +99,16 @@ struct FailoverSwitch {
         continue
       }
       // Data at an absolute host path does not fail over, so a slot that writes there stays pinned to the old node.
-      if user.uses.contains(where: { $0.writes && transaction.view.outermost($0.record).kind == .absolutePath }) {
+      if user.uses.contains(where: {
+        $0.writes && $0.record.shared == nil && transaction.view.outermost($0.record).kind == .absolutePath
+      }) {
         continue
       }
       service.pins[user.slot] = target
       try transaction.put(service)
     }
-    for empty in placement.records where !empty.hasData && !empty.isPath && empty.nodeID == group.primary {
+    for empty in placement.records
+    where !empty.hasData && !empty.isPath && empty.shared == nil && empty.nodeID == group.primary {
       try rebinding.repoint(empty, to: VolumeID.random().rawValue, on: target, hasData: false, in: &transaction)
     }
   }
@@ -94,7 +120,7 @@ struct FailoverSwitch {
     node.drainDeadline = nil
     node.drainedByAdministrator = false
     try transaction.put(node)
-    return promoted.prefix(1).map { $0.record.finding(.updated, "node \(target) is active again") }
+    return transaction.view.volumes(of: group).prefix(1).map { $0.finding(.updated, "node \(target) is active again") }
   }
 
   /// Marks the services' tasks on the old primary as orphaned, because a faulty node may never report that they ended.
@@ -116,6 +142,7 @@ struct FailoverSwitch {
   private func describe(_ data: PromotedData, after request: FailoverRequest?) -> [Finding] {
     let record = data.record
     var state = request?.dataTime.map { "with its data as of \($0.inWholeSeconds)" } ?? "with all of its data"
+    if request?.isLossless == true { state = "with all of its data" }
     if request?.emptyVolumes.contains(record.name) == true { state = "and starts empty" }
     let moved = record.finding(.moved, "\(record.name) is on node \(target), \(state)")
     guard data.old.isPath else { return [moved] }
@@ -126,10 +153,12 @@ struct FailoverSwitch {
   }
 
   /// Creates a "superseded" volume record for the data on the old primary. The record has no owner, labels or services,
-  /// so deploys, prunes and stack deletions leave the data alone.
+  /// so deploys, prunes and stack deletions leave the data alone. If the standby had all of that data, it goes to the
+  /// trash when its node is back, and a path is only left behind, as after a switchover.
   private func supersede(
-    _ old: ClusterVolume, dataTime: Timestamp, in transaction: inout StoreTransaction
-  ) throws -> Finding {
+    _ old: ClusterVolume, dataTime: Timestamp, isLossless: Bool, in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    if isLossless, old.isPath { return [] }
     let prefix = "\(old.name.prefix(160))-superseded-"
     var number = group.epoch
     while transaction.view.volume(named: "\(prefix)\(number)") != nil { number += 1 }
@@ -140,8 +169,10 @@ struct FailoverSwitch {
     record.hasData = true
     record.usedAt = old.usedAt
     record.superseded = ClusterVolume.Superseded(volume: old.name, at: now, dataTime: dataTime)
+    if isLossless { record.disposal = .trash }
     try transaction.put(record)
+    if isLossless { return [] }
     let export = old.isPath ? "" : "; when that node is back: warren volume export \(record.name) FILE"
-    return record.finding(.kept, "later writes are only in \(record.placeText)\(export)")
+    return [record.finding(.kept, "later writes are only in \(record.placeText)\(export)")]
   }
 }

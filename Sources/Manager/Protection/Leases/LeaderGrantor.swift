@@ -49,7 +49,9 @@ package actor LeaderGrantor {
     guard let task = view.task(id), let binding = (task.volumes + task.paths).first(where: { $0.dataID == data })
     else { return .superseded }
     if let volume = view.volume(binding.volumeID) {
-      guard volume.dataID == data, volume.nodeID == node, volume.kind != .superseded else { return .superseded }
+      guard volume.dataID == data, volume.nodeID ?? (volume.options.isShared ? node : nil) == node,
+        volume.kind != .superseded
+      else { return .superseded }
     }
     return task.isMeantToRun && view.standbyGroup(of: binding.volumeID) == nil ? .granted : .refused
   }

@@ -33,11 +33,31 @@ package struct LeaderLeases: Sendable {
     }
     let leader = await grantor.status(of: group.id)
     let view = store.view
+    var replica = replica
+    if let age = replica?.age, let standby {
+      replica?.age =
+        age - timeWithoutWrites(of: group, copyAge: age, leader: leader, standby: standby.grantor, in: view)
+    }
     let obstacle = Promotion.obstacle(
       group.leaseTerms, maxLoss: group.policy.maxLoss, isPrimaryDown: !view.hasPrimary(group), replica: replica,
       leader: leader, standby: standby)
     // Do not wait for a primary that is faulty but still connected. It loses its lease once the promotion is committed.
-    return obstacle == .primaryMayReturn && view.isReady(group.primary) ? nil : obstacle
+    let isFaulty = view.isReady(group.primary) && group.fault?.kind != .shutdown
+    return obstacle == .primaryMayReturn && isFaulty ? nil : obstacle
+  }
+
+  private func timeWithoutWrites(
+    of group: StandbyGroup, copyAge: Duration, leader: GrantorStatus, standby: GrantorStatus, in view: StoreView
+  ) -> Duration {
+    let now = store.now()
+    let powerCut = PowerCut(
+      standby: group.standbyNode.flatMap(view.node)?.description.lastAbsence,
+      managers: view.nodes.filter(\.holdsLog).map(\.description.lastAbsence))
+    // A node that is stored as down has had no session with an earlier leader either.
+    let downFor = leader.hasHeardPrimary ? nil : view.node(group.primary)?.downAt.map { now - $0 }
+    return powerCut.timeWithoutWrites(
+      since: now + copyAge * -1, standbySilence: standby.silence, leaderSilence: max(leader.silence, downFor ?? .zero),
+      now: now)
   }
 
   /// Waits until both the leader and the standby's node refuse new leases for the group, and old leases have expired.
@@ -48,7 +68,10 @@ package struct LeaderLeases: Sendable {
     let waited = Stopwatch(clock)
     while true {
       let standby = try await standbyStatus(group)
-      switch Promotion.step(of: promotion, leader: await grantor.status(of: group.id), standby: standby) {
+      let leader = await grantor.status(of: group.id)
+      // Read the store last: a daemon that this leader has granted a lease to is stored by then.
+      let isFinal = store.view.isFinal(standby.returned, in: group)
+      switch Promotion.step(of: promotion, leader: leader, standby: standby, isFinal: isFinal) {
       case .promote: return
       case .abandon: throw cancelled
       case .wait where standby.revokedFor != promotion && waited.elapsed > .seconds(30):

@@ -3,14 +3,14 @@ import NIOConcurrencyHelpers
 
 /// What the leader last heard from a standby group's primary and standby node.
 package struct ReplicaReport: Sendable {
-  var replica: Replica?
+  package var replica: Replica?
   /// Whether the standby's node has answered this leader. If so, a nil `replica` means that the node has no copy.
   var hasAnswered = false
   /// The copy on the node that used to have the group's standby.
   var formerReplica: Replica?
   /// The directories that the primary cannot write to; nil until it has answered this leader.
   var unwritableDataIDs: Set<String>?
-  var isStandbyUnwritable = false
+  package var isStandbyUnwritable = false
   package var verification = ReplicaVerification()
   var isOutOfRoom = false
   /// Why the last copy failed. The text may quote rsync.

@@ -1,33 +1,23 @@
-package import ClusterModel
+import ClusterModel
 import ClusterStore
 import DataRules
 package import ManagerCore
 import Orchestration
 
-/// Pulls or copies a service's image to a node that runs no task of the service.
-package typealias ImageProvider = @Sendable (ClusterService, NodeID) async throws -> Void
-
 /// The leader's background work on standbys. The nodes copy the data by themselves.
 package struct StandbyLoops: Sendable {
   private static let interval = Duration.seconds(2)
-  /// How often to recheck the standby nodes' images. An image may have been pruned, or a registry may be back.
-  private static let imageInterval = Duration.seconds(60)
 
   let loops: LoopContext
   let nodes: VolumeCopier
   let sealer: SecretSealer
   let monitor: ReplicaMonitor
-  let provideImage: ImageProvider
 
-  package init(
-    loops: LoopContext, nodes: VolumeCopier, sealer: SecretSealer, monitor: ReplicaMonitor,
-    provideImage: @escaping ImageProvider
-  ) {
+  package init(loops: LoopContext, nodes: VolumeCopier, sealer: SecretSealer, monitor: ReplicaMonitor) {
     self.loops = loops
     self.nodes = nodes
     self.sealer = sealer
     self.monitor = monitor
-    self.provideImage = provideImage
   }
 
   private var store: ClusterStore { loops.store }
@@ -37,7 +27,6 @@ package struct StandbyLoops: Sendable {
   package func run() async {
     await withDiscardingTaskGroup { group in
       group.addTask { await repeating("plan-standbys") { try await align(silent: await poll()) } }
-      group.addTask { await provideImages() }
       group.addTask {
         await store.follow([.standbyGroup]) { _ in monitor.track(groups) }
       }
@@ -81,43 +70,13 @@ package struct StandbyLoops: Sendable {
       try StandbyPlanner(now: store.now(), silent: silent, newKey: sealer.newStandbyKey).align(&$0)
     }
   }
-
-  /// Keeps the services' images on the standbys' nodes, because a loaded image may exist only on the primary, and a
-  /// pull would delay a failover.
-  private func provideImages() async {
-    var checked: [StandbyGroupID: (inputs: [String], since: Stopwatch)] = [:]
-    await repeating("provide-standby-images") {
-      let view = store.view
-      let graph = DataGraph(view)
-      checked = checked.filter { $0.value.since.elapsed < Self.imageInterval }
-      for group in view.standbyGroups where group.move == nil {
-        guard let node = group.standbyNode, nodes.isConnected(node) else { continue }
-        let services = StandbyPlacement(view.volumes(of: group), graph: graph, in: view).services
-        let inputs =
-          services.map { "\(node) \($0.spec.task.container.image(pinnedTo: $0.imageDigests[$0.revision] ?? ""))" }
-          + view.images.map { "\($0.meta.version)" }.sorted()
-          + view.nodes.map(\.id).filter(nodes.isConnected).map(\.rawValue).sorted()
-        if checked[group.id]?.inputs == inputs { continue }
-        var problem = ""
-        for service in services {
-          do {
-            try await withDeadline(.seconds(3600), clock: clock) { try await provideImage(service, node) }
-          } catch {
-            problem = "\(service.spec.task.container.image): \(error)"
-          }
-        }
-        monitor.record(imageProblem: problem, of: group.id)
-        checked[group.id] = (inputs, Stopwatch(clock))
-      }
-    }
-  }
 }
 
 extension StoreChange {
   fileprivate var asksForStandby: Bool {
     switch self {
     case .volume(_, let new): new?.standby != nil
-    case .service(_, let new): new?.spec.standbys.isEmpty == false
+    case .service(_, let new): new?.spec.asksForStandby == true
     default: false
     }
   }

@@ -41,7 +41,7 @@ package struct StandbyStatus {
       $0.epoch == group.epoch && $0.dataIDs.isSuperset(of: volumes.map(\.dataID)) && group.isReady($0) ? $0 : nil
     }
     judge(in: view, now: now)
-    failoverObstacle = obstacle(in: view)
+    failoverObstacle = obstacle(in: view, now: now)
   }
 
   /// The age at which a standby copy is reported as too old. It allows for one slow or failed sync.
@@ -90,13 +90,19 @@ package struct StandbyStatus {
     return "the first copy is not complete yet; until then node \(node) keeps one of \(age) ago"
   }
 
-  private func obstacle(in view: StoreView) -> String? {
+  private func obstacle(in view: StoreView, now: Timestamp) -> String? {
     if wantsAuto, let obstacle = placement.obstacleToAuto ?? placement.unfencedTask { return obstacle }
     guard let node = group.standbyNode.flatMap(view.node), node.state == .ready, node.id != placement.primary else {
       return nil
     }
     if report?.isStandbyUnwritable == true { return "the disk of node \(node.id) takes no writes" }
-    if let obstacle = placement.obstacle(on: node.id) ?? placement.shortage(on: node) { return obstacle }
+    if let obstacle = placement.obstacle(on: node.id) ?? placement.hardwareObstacle(on: node.id) { return obstacle }
+    // The exact answer scans all tasks, so it is only sought if the node is short today, or has several groups.
+    let isShared = view.standbyGroups.count { $0.primary == group.primary && $0.standbyNode == node.id } > 1
+    if isShared || placement.shortage(on: node) != nil, let short = FailoverRoom.shortage(of: group, in: view, now: now)
+    {
+      return short.text
+    }
     if report?.imageProblem.isEmpty == false { return "node \(node.id) cannot get an image of its services" }
     if wantsAuto, let replica, !replica.isFenced || replica.generation != group.generation {
       return "no copy has been made since its node confirmed its fence"

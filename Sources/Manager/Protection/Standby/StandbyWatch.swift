@@ -25,6 +25,9 @@ struct StandbyWatch {
 
   private func fault(of group: StandbyGroup, _ report: ReplicaReport, in view: StoreView) -> PrimaryFault.Kind? {
     guard let primary = view.node(group.primary) else { return nil }
+    // `FailoverLoop` finds this fault.
+    if group.fault?.kind == .shutdown, primary.isRebooting { return .shutdown }
+    if hasStalledAlone(primary, of: group, report, in: view) { return .disk }
     if let unwritable = report.unwritableDataIDs {
       let volumes = view.volumes(of: group).filter { unwritable.contains($0.dataID) }
       // Data that services only read may be on a read-only file system by design.
@@ -34,6 +37,18 @@ struct StandbyWatch {
     }
     if !primary.runtimeProblem.isEmpty { return .runtime }
     return group.standbyNode.flatMap(view.node).map { isCutOff(primary, from: $0, in: view) } == true ? .mesh : nil
+  }
+
+  /// Whether a disk that the group's services write to has stalled, and the standby's disks have not. Both nodes may
+  /// use one storage server, and a failover would then lose writes for nothing.
+  private func hasStalledAlone(
+    _ primary: ClusterNode, of group: StandbyGroup, _ report: ReplicaReport, in view: StoreView
+  ) -> Bool {
+    let stalled = Set(primary.stalledDisks.flatMap(\.services))
+    guard !stalled.isEmpty, let standby = group.standbyNode, view.featureLevel(of: standby) >= .survival,
+      report.hasAnswered ? !report.isStandbyUnwritable : group.fault?.kind == .disk
+    else { return false }
+    return StandbyPlacement(view.volumes(of: group), in: view).services.contains { stalled.contains($0.spec.name) }
   }
 
   /// Whether the primary has lost its network. A broken link between primary and standby does not show which of them is

@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import FileCopy
 import ManagerCore
 
 /// Tries a change on an isolated copy of the stack and its data.
@@ -40,14 +41,20 @@ struct Rehearsal {
   private func attempt(_ plan: DrillPlan) async throws -> Outcome {
     if plan.services.isEmpty { return .passed(startTime: .zero, findings: plan.skipped) }
     try await copy.requireMemory(for: plan)
+    let boots = plan.services.map { context.store.view.node($0.node)?.description.bootID }
     try await cloneData(for: plan)
+    for volume in plan.volumes where !volume.changes.isEmpty { try await changeFiles(in: volume) }
     let outcome: Outcome
     do {
       let run = try await copy.run(plan, patience: Self.patience, ports: ports)
       outcome = .passed(startTime: run.startTime, findings: run.findings + plan.skipped)
     } catch let failure as ContainerFailure {
-      if let lost = plan.services.first(where: { !context.store.view.isReady($0.node) }) {
-        throw WarrenError(.failedPrecondition, "node \(lost.node) went down during the rehearsal")
+      let view = context.store.view
+      for (service, boot) in zip(plan.services, boots)
+      where !view.isReady(service.node)
+        || view.node(service.node).map({ $0.isRebooting || $0.description.bootID != boot }) != false
+      {
+        throw WarrenError(.failedPrecondition, "node \(service.node) went down during the rehearsal")
       }
       guard failure.hasStarted else { throw WarrenError(.failedPrecondition, "the copy of \(failure.summary)") }
       outcome = .failed(failure)
@@ -64,6 +71,33 @@ struct Rehearsal {
       return clone
     }
     try await context.clone(clones, needing: .resilience, for: id)
+  }
+
+  private func changeFiles(in volume: DrillVolumes.Volume) async throws {
+    guard let nodeID = volume.record.nodeID else { return }
+    let node = try context.operations(on: nodeID, needing: .resilience)
+    let dataID = volume.record.dataID
+    // A sync keeps the files that it replaces. Here they are only copies.
+    let displaced = VolumeCopy(dataID: VolumeID.random().rawValue, name: "\(volume.record.name)-replaced")
+    let made = (volume.original == nil ? [dataID] : []) + [displaced.dataID]
+    try await context.advance(id) {
+      $0.copies += made.map { DataLocation(node: nodeID, dataID: $0, volume: volume.source) }
+    }
+    if volume.original == nil {
+      let emptyDirectory = TarMember(directory: "./").header + TarMember.endOfArchive
+      _ = try await node.importVolume(VolumeImport(VolumeCopy(volume.record))) { try await $0(emptyDirectory) }
+    }
+    for (subpath, change) in volume.changes {
+      var sync = change.sync(at: subpath)
+      sync.dataID = dataID
+      sync.isExclusive = true
+      sync.displaced = displaced
+      // A sync removes only the files that an earlier one has sent.
+      let removed = sync.rules.filter { sync.files[$0.key] == nil }
+      try await node.setSyncBase(removed.mapValues { _ in SyncedFile(.file) }, of: dataID)
+      let report = try await node.syncFiles(sync) { try await $0(change.contents) }
+      if !report.displaced.isEmpty { try await node.deleteVolume(displaced.dataID) }
+    }
   }
 }
 

@@ -12,6 +12,8 @@ struct UpdatePreparation: Sendable {
   let id: OperationID
   let stack: String
   let backups: BackupContext?
+  /// The mounted files that the client changes after the rehearsal.
+  var mountChanges: [MountChange] = []
 
   private var store: ClusterStore { context.store }
   private var update: StackUpdate { get throws { try store.view.findUpdate(id) } }
@@ -23,7 +25,9 @@ struct UpdatePreparation: Sendable {
       throw try await noteOutage(
         WarrenError(.failedPrecondition, "the rehearsal was interrupted, and the stack is unchanged; try again"))
     }
-    try await rehearseFile(changing: plan.basis, to: plan.planned)
+    var preparation = self
+    preparation.mountChanges = plan.mountChanges
+    try await preparation.rehearseFile(changing: plan.basis, to: plan.planned)
   }
 
   /// Prepares the update and commits its deploy. Does nothing if no image tag points to a new digest.
@@ -163,11 +167,15 @@ struct UpdatePreparation: Sendable {
   private func planRehearsal(
     of planned: () throws -> StoreView, without unfit: [String: String]
   ) async throws -> DrillPlan {
-    let plan = try DrillPlan(
-      rehearsing: stack, as: Drill.stack(of: id), without: unfit, uncopied: try update.uncopied, in: try planned())
     let update = try update
+    let plan = try DrillPlan(
+      rehearsing: stack, as: Drill.stack(of: id), without: unfit, uncopied: update.uncopied,
+      files: update.source == .file ? .deployed(mountChanges) : .live, in: try planned())
     guard let blocked = update.changes.first(where: { plan.leftOut[$0.service] != nil }) else { return plan }
     let reason = "\(blocked.service) cannot be rehearsed, because \(plan.leftOut[blocked.service] ?? "")"
+    if plan.awaitsNode.contains(blocked.service), update.source == .file {
+      throw try await noteOutage(Self.refusal(reason, "try again when it is back"))
+    }
     // Drop all services that share this image, because they are one program. Refuse the update if nothing would be
     // left, or if it comes from a Compose file, which cannot be deployed in part.
     let kept = update.changes.filter { $0.image == blocked.image }.map(\.service)
@@ -270,7 +278,8 @@ struct UpdatePreparation: Sendable {
       // The changed file may be the first to leave a library out, and the copy of the unchanged stack must fit too.
       let uncopied = plan.volumes.filter(\.isOverlay).compactMap(\.original?.pathOrName)
       let control = try DrillPlan(
-        rehearsing: stack, as: Drill.stack(of: id), without: unfit, uncopied: uncopied, in: basis)
+        rehearsing: stack, as: Drill.stack(of: id), without: unfit, uncopied: uncopied,
+        files: try update.source == .file ? .deployed([]) : .live, in: basis)
       switch try await orSuggestingNoRehearsal({ try await rehearsal.run(plan, control: control) }) {
       case .passed(let startTime, let findings):
         return try await context.advance(id) {
@@ -314,7 +323,7 @@ struct UpdatePreparation: Sendable {
       let reason = "no copy of the data was kept for a rollback, because \(error.message)"
       let isUpgraded = store.view.nodes.allSatisfy { $0.description.featureLevel >= .operability }
       let advice = UncopiedData.advice(after: error, in: try update, ofStack: stack, in: store.view)
-      if try update.rehearses, isUpgraded { throw Self.refusal(reason, try advice ?? skipAdvice) }
+      if try update.rehearses, isUpgraded { throw try await noteOutage(Self.refusal(reason, try advice ?? skipAdvice)) }
       try await context.update { transaction in
         try Operations.abandonAttempt(of: id, in: &transaction)
         try transaction.advance(id) {
@@ -329,9 +338,9 @@ struct UpdatePreparation: Sendable {
 
   private func orSuggestingNoRehearsal<Value>(_ body: () async throws -> Value) async throws -> Value {
     do { return try await body() } catch let error as WarrenError where error.code != .unavailable {
-      throw Self.refusal(
-        error.message,
-        try UncopiedData.advice(after: error, in: try update, ofStack: stack, in: store.view) ?? skipAdvice)
+      let advice = try UncopiedData.advice(after: error, in: try update, ofStack: stack, in: store.view) ?? skipAdvice
+      // The copy could not be set up: a node was away, or lacked room.
+      throw try await noteOutage(Self.refusal(error.message, advice))
     }
   }
 

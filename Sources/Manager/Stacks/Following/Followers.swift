@@ -8,6 +8,7 @@ package import WarrenProto
 /// Stores what `stack follow` reports, and answers what it needs to know for a pass.
 package enum Followers {
   private static let mostOfNode = 32
+  private static let mostWrappers = 64
   private static let mostTextBytes = 1024
 
   /// Applies all of the request but a report's results.
@@ -26,9 +27,14 @@ package enum Followers {
     var new: Follower? = old ?? Follower(checkout: request.checkout, lastPassAt: now)
     switch change {
     case .enable(let interval):
-      guard request.wrapper.utf8.count <= mostTextBytes else {
-        throw WarrenError.invalid("--wrap is too long", "it may have \(mostTextBytes) bytes", "put it into a script")
+      let texts = [request.wrapper] + request.stackWrappers.map { $0.key + $0.value }
+      guard texts.count <= mostWrappers, texts.allSatisfy({ $0.utf8.count <= mostTextBytes }) else {
+        throw WarrenError.invalid(
+          "--wrap is too long", "there may be \(mostWrappers) commands of \(mostTextBytes) bytes",
+          "put it into a script")
       }
+      if !request.stackWrappers.isEmpty { try transaction.view.require(.survival) }
+      new?.stackWrappers = request.stackWrappers
       new?.interval = Duration(wire: interval)
       new?.rehearses = request.rehearse
       new?.wrapper = request.wrapper
@@ -60,11 +66,17 @@ package enum Followers {
     guard (try result.serializedBytes() as [UInt8]).count <= StackSources.mostBytes else {
       throw WarrenError.invalid("the result of stack \(stack.name) is too large", "it cannot be stored", "send less")
     }
-    if result.hasFailure {
+    if result.hasBaseline {
+      guard source.digests.isEmpty, transaction.view.supports(.survival) else { return }
+      source.takeReadings(from: result.baseline)
+    } else if result.hasFailure {
       var failure = FollowFailure(wire: result.failure)
       failure.subject = failure.subject.clipped(toBytes: 200)
       failure.reason = failure.reason.clipped(toBytes: mostTextBytes)
-      failure.since = source.failure.flatMap { $0.kind == failure.kind && !$0.isFinal ? $0.since : nil } ?? now
+      let isSameIncident = source.failure?.kind == failure.kind && !failure.isFinal
+      failure.since = isSameIncident ? source.failure?.since ?? now : now
+      failure.triedAt = failure.kind == .outage && transaction.view.supports(.survival) ? now : nil
+      if source.mayRunOtherCommit { failure.isBeforeDeploy = false }
       source.failure = failure
       // After any other failure, the outcome of an earlier deploy is still unknown.
       if failure.isFinal { source.isUnfinished = false }
@@ -83,21 +95,42 @@ package enum Followers {
   package static func list(for node: NodeID?, in view: StoreView) -> Warren_V1_ListStacksResponse {
     .with {
       $0.stacks = view.stacks.sorted(on: \.name).map { stack in
-        .with {
-          $0.name = stack.name
-          $0.commit = StackSources.commit(of: stack, in: view)
-          guard let source = stack.source else { return }
-          $0.hold = StackSources.hold(of: stack, in: view) ?? ""
-          if let follower = StackSources.follower(of: stack, in: view) {
-            $0.follow = $0.hold.isEmpty ? state(of: source, follower) : "skipped: \($0.hold)"
-          }
-          guard source.node == node else { return }
-          $0.source = source.wire
-          $0.updateID = view.unfinishedOperation(.updateStack, of: stack.name)?.id.rawValue ?? ""
-        }
+        var summary = summary(of: stack, in: view)
+        guard let source = stack.source, source.node == node else { return summary }
+        summary.source = source.wire
+        summary.updateID = view.unfinishedOperation(.updateStack, of: stack.name)?.id.rawValue ?? ""
+        return summary
       }
       if let node { $0.writablePaths = writablePaths(on: node, in: view) }
     }
+  }
+
+  /// The followed stacks that a push does not reach, for a reason that is no condition, or not yet one.
+  package static func skipped(in view: StoreView) -> [Warren_V1_StackSummary] {
+    view.stacks.filter { stack in
+      guard let source = stack.source else { return false }
+      let isSkipped = source.failure?.kind == .outage || StackSources.hold(of: stack, in: view) != nil
+      return StackSources.follower(of: stack, in: view) == nil ? hasLeftFollower(source, in: view) : isSkipped
+    }
+    .sorted(on: \.name).map { summary(of: $0, in: view) }
+  }
+
+  private static func summary(of stack: ClusterStack, in view: StoreView) -> Warren_V1_StackSummary {
+    .with {
+      $0.name = stack.name
+      $0.commit = StackSources.commit(of: stack, in: view)
+      guard let source = stack.source else { return }
+      $0.hold = StackSources.hold(of: stack, in: view) ?? ""
+      if let follower = StackSources.follower(of: stack, in: view) {
+        $0.follow = $0.hold.isEmpty ? state(of: source, follower) : "skipped: \($0.hold)"
+      } else if hasLeftFollower(source, in: view) {
+        $0.follow = "skipped: \(StackSources.otherFilesHold)"
+      }
+    }
+  }
+
+  private static func hasLeftFollower(_ source: StackSource, in view: StoreView) -> Bool {
+    !source.formerCheckout.isEmpty && view.nodes.flatMap(\.followers).contains { $0.checkout == source.formerCheckout }
   }
 
   private static func state(of source: StackSource, _ follower: Follower) -> String {
@@ -111,6 +144,8 @@ package enum Followers {
     case .outage: "\(failure.commit) is tried again"
     case .filesGone: "has other files"
     case .writable: "refused: others can write its files"
+    case .waiting: "\(failure.commit) waits"
+    case .sharesFile: "\(failure.commit) waits for another stack"
     }
   }
 

@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import DataRules
 import Orchestration
 
 /// Tells a node that is shutting down whether traffic still depends on its containers. Pure.
@@ -13,6 +14,7 @@ package enum RebootHandover {
     guard node.isRebooting, let deadline = node.orderedRestart?.deadline else { return [] }
     // The control loops may not have reacted to the reboot yet, so simulate their next pass.
     var planned = StoreTransaction(base: view)
+    try WriterGroup.moveAll(now: now, in: &planned)
     let services = Set(view.tasks(onNode: node.id).map(\.serviceID)).sorted()
     let reconciler = Reconciler(now: now, newID: { .random() }, budget: TransactionBudget(bytes: .max))
     _ = try reconciler.run(services, placement: true, in: &planned)

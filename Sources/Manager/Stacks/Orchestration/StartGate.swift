@@ -86,7 +86,9 @@ package enum StartGate {
         counts($0) && ($0.status.state == .complete || $0.nodeID.flatMap(view.node)?.state != .down)
       }
       return Set(started.map(\.slot)).count >= replicas
-    case .global: return !wanted.isEmpty && wanted.allSatisfy(counts)
+    case .global:
+      let present = wanted.filter { !view.isOnDownNode($0) }
+      return !present.isEmpty && present.allSatisfy(counts)
     }
   }
 

@@ -1,6 +1,7 @@
 package import ClusterModel
 package import ClusterStore
-import Orchestration
+import DataRules
+package import Orchestration
 
 extension StoreTransaction: ReconcilerTransaction {
   package var nodes: StoreTable<ClusterNode> { view.nodes }
@@ -9,6 +10,7 @@ extension StoreTransaction: ReconcilerTransaction {
   package var volumes: StoreTable<ClusterVolume> { view.volumes }
   package var isVerifyingData: Bool { view.cluster?.verifiesData == true }
   package var dataRecovery: DataRecovery? { view.cluster?.dataRecovery }
+  package var roomClaims: [RoomClaim] { FailoverRoom.claims(in: view) }
   package func mayDelete(_ service: ClusterService) -> Bool { !StartGate.hasDependantsToStop(service, in: view) }
   package func service(_ id: ServiceID) -> ClusterService? { view.service(id) }
   package func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }
@@ -27,6 +29,7 @@ extension Agenda {
     case .node(let old, let new): note(node: old, new)
     case .cluster where change.concernsControlLoops: addEverything()
     case .volume where change.concernsControlLoops: noteVolumeChange()
+    case .standbyGroup: addPlacement()
     default: break
     }
   }
@@ -42,6 +45,8 @@ extension StoreChange {
       old?.range != new?.range || old?.requestedRange != new?.requestedRange || old?.verifiesData != new?.verifiesData
         || old?.dataRecovery != new?.dataRecovery
     case .volume(let old, let new): old?.placement != new?.placement
+    // These end or move the room that is held for a failover.
+    case .standbyGroup(let old?, let new): old.standbyNode != new?.standbyNode || old.fault != new?.fault
     default: false
     }
   }

@@ -19,6 +19,7 @@ extension Deploy {
     let old = transaction.view.service(named: services[0].spec.name)
     let deployed = old.flatMap { $0.isDormant ? nil : $0 }
     if let old { try Self.checkOwner(of: old.spec, services[0].spec) }
+    try requireNoUnfinishedTakeover(in: transaction.view)
     if let stack {
       try transaction.view.stack(stack)?.requireDeployable()
       _ = try resources.checkOwners(forStack: stack, in: transaction.view)
@@ -26,7 +27,12 @@ extension Deploy {
     var plan = dataPlan(in: transaction.view, context)
     plan.remakesPaths = deployed == nil
     var services = services
-    if let deployed { services[0].spec.standbys = deployed.spec.standbys }
+    if let deployed {
+      services[0].spec.standbys = deployed.spec.standbys
+      services[0].spec.defaultStandby = deployed.spec.defaultStandby
+      services[0].spec.declinedStandbys = deployed.spec.declinedStandbys
+      services[0].spec.isDisposable = deployed.spec.isDisposable
+    }
     if old == nil || old?.spec.labels[ServiceSpec.undeployedLabel] != nil {
       services[0].spec.labels[ServiceSpec.undeployedLabel] = "true"
     }

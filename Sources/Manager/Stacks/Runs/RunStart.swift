@@ -16,12 +16,15 @@ package struct RunStart: Sendable {
   /// The deploy that was sent with the request, reduced to the one service being run.
   private var declared: Deploy?
 
-  package init(_ request: Warren_V1_StartRunRequest, newID: () -> ServiceID) throws(WarrenError) {
+  package init(
+    _ request: Warren_V1_StartRunRequest, isByAdministrator: Bool = false, newID: () -> ServiceID
+  ) throws(WarrenError) {
     self.request = request
     overrides = try ContainerSpec(wire: request.overrides)
     for port in request.ports { ports.append(try PublishedPort(wire: port)) }
     guard request.hasDeclared else { return }
     var deploy = try Deploy(request.declared, newID: newID)
+    deploy.isByAdministrator = isByAdministrator
     deploy.services.removeAll { $0.spec.name.lowercased() != request.service.lowercased() }
     guard let spec = deploy.services.first?.spec else {
       throw .invalid("nothing was run", "service \(request.service.quoted) is not declared", "name one that is")

@@ -14,17 +14,26 @@ package enum Rebalancing {
   ) throws -> [Warren_V1_TaskMove] {
     let view = transaction.view
     let moves = moves(among: Array(view.nodes), singleReplicas: singleReplicas, now: now, in: view)
-    for var task in moves.map(\.task) {
+    try start(moving: moves.map(\.task), now: now, in: &transaction)
+    return moves.map(\.wire)
+  }
+
+  /// - Parameter reason: why the leader moves these tasks by itself; nil if a user has asked for it.
+  static func start(
+    moving tasks: [ClusterTask], because reason: String? = nil, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
+    for var task in tasks {
       task.revision = surplusRevision
       try transaction.put(task)
     }
-    for var service in Set(moves.map(\.task.serviceID)).sorted().compactMap(transaction.view.service) {
+    for var service in Set(tasks.map(\.serviceID)).sorted().compactMap(transaction.view.service) {
       service.rollout = Rollout(.update, from: service.rollout?.from ?? service.revision, to: service.revision, at: now)
       service.rollout?.isRebalance = true
+      service.rollout?.isAutomatic = reason != nil
+      service.rollout?.message = reason ?? ""
       service.imageDigests[surplusRevision] = service.imageDigests[service.revision]
       try transaction.put(service)
     }
-    return moves.map(\.wire)
   }
 
   /// The moves that a rebalance skips unless `singleReplicas` is set: those of services with a single replica.

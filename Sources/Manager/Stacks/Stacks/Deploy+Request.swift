@@ -38,6 +38,7 @@ extension Deploy {
       for mount in change.relativeMounts { service.relativeMounts.append(try RelativeMount(mount, of: spec)) }
       service.gatewayOrder = change.gatewayOrder
       service.recreates = change.recreate
+      service.spreadsReplicas = change.spreadsReplicas
       service.starts = !change.noStart
       services.append(service)
     }

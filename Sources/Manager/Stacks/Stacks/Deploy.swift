@@ -45,6 +45,7 @@ package struct Deploy: Sendable {
     /// The service's networks, with the preferred gateway first; empty if the client did not say.
     var gatewayOrder: [String] = []
     var recreates = false
+    var spreadsReplicas = false
     /// Whether the service gets new anonymous volumes if the deploy creates or replaces it.
     var renewsAnonymousVolumes = false
     var starts = true
@@ -98,13 +99,16 @@ package struct Deploy: Sendable {
 
   func dataPlan(in view: StoreView, _ context: Context) -> DataPlan {
     let worker = localNode.flatMap(view.node).flatMap { $0.isWorker ? $0.id : nil }
-    return DataPlan(survey: context.survey, localNode: worker, now: context.now)
+    var plan = DataPlan(survey: context.survey, localNode: worker, now: context.now)
+    plan.spreadingServices = Set(services.filter(\.spreadsReplicas).map(\.spec.name))
+    return plan
   }
 
   package func apply(to transaction: inout StoreTransaction, _ context: Context) throws -> Outcome {
     if let stack, let intent = intent?.wire, intent.follows {
       try StackSources.requireFollowed(stack, from: intent.source, in: transaction.view)
     }
+    try requireNoUnfinishedTakeover(in: transaction.view)
     var plan = dataPlan(in: transaction.view, context)
     plan.remakesPaths = restores == nil
     for service in services.compactMap({ transaction.view.service(named: $0.spec.name) }) {
@@ -131,6 +135,10 @@ package struct Deploy: Sendable {
     }
     outcome.findings += relative.findings.distinct(by: \.self)
     outcome.paths = relative.resolved
+    // A client before 0.8.0, which sends no digests, has no way to give its consent.
+    if let intent = intent?.wire, intent.follows, !intent.mayLeaveData, !intent.source.digests.isEmpty {
+      try StackSources.requireSameData(of: outcome.services, in: transaction)
+    }
     try intent?.finish(&outcome, in: &transaction, now: context.now)
     if let stack, let files = intent?.wire.files {
       try ProjectFiles.keep(files, ofStack: stack, sealer: context.sealer, in: &transaction)
@@ -194,11 +202,9 @@ package struct Deploy: Sendable {
         try DeployHistory.restoreImageDigests(of: outcome.services, inStack: stack, before: before, in: &transaction)
       }
       outcome.findings += try StackRecords.disown(resources.externals, fromStack: stack, in: &transaction)
-      // A follower recreates the services whose mounted files have changed, which no spec shows.
-      let recreated = services.filter { $0.recreates && intent?.wire.follows == true }.map(\.spec.name)
       try DeployHistory.recordDeploy(
         ofStack: stack, services: outcome.services, pruned: pruned, restores: restores,
-        commit: intent?.wire.commit ?? "", alsoChanging: recreated, in: &transaction)
+        commit: intent?.wire.commit ?? "", alsoChanging: servicesWithOtherFiles(in: before), in: &transaction)
     }
     for id in outcome.services {
       let isUpdated = rolloutKind == .update && before.service(id)?.revision != transaction.view.service(id)?.revision
@@ -206,6 +212,14 @@ package struct Deploy: Sendable {
     }
     if pruning == .members { try prune(after: pruned, in: &transaction, &outcome) }
     return outcome
+  }
+
+  /// The services whose mounted files change, which no spec shows. A follower recreates them, and returns to the
+  /// earlier files when it finds that its deploy was rolled back.
+  private func servicesWithOtherFiles(in view: StoreView) -> [String] {
+    guard isAutomatic, let failed = stack.flatMap(view.stack).flatMap(view.currentDeploy), failed.number != restores
+    else { return services.filter { $0.recreates && intent?.wire.follows == true }.map(\.spec.name) }
+    return failed.changes.filter { $0.kind == .service }.map(\.name)
   }
 
   /// The lower-case names of the services that the files have.

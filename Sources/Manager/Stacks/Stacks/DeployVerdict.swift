@@ -47,6 +47,8 @@ package struct DeployVerdict {
   private let waitsForNodes: Bool
   /// The services that count as up as soon as their containers have started, regardless of health.
   private var onlyStarting: Set<String> = []
+  /// The tasks on nodes that are down, in which the command changes nothing. They count as up.
+  private var outOfReach: Set<TaskID> = []
 
   /// - Parameters:
   ///   - since: when the wait began. The cause of an earlier failure may have been fixed, so a task that failed before
@@ -76,10 +78,19 @@ package struct DeployVerdict {
     }
     let others = (watch?.rollouts ?? [:]).keys.filter { !ids.contains($0) }.sorted().compactMap(view.service)
     var failed: Set<String> = []
+    var offlineFailures = 0
     for service in services + others {
       let before = (failures: failures.count, waiting: waiting.count)
       let outcome = rolloutOutcome(of: service, awaiting: watch?.rollouts[service.id])
-      if awaitsOnlyReplicas {
+      let offline = noteOfflineSlots(of: service)
+      if let problem = offline.flatMap({ failure(of: $0) }) {
+        failures.append(problem)
+        offlineFailures += 1
+      } else if let (name, nodes) = offline?.waiting {
+        waiting.append(Problem(name: name, message: "waits: \(Self.areDown(nodes.map(\.id)))"))
+      } else if offline?.isOutOfSight == true {
+        // The note says all that is known.
+      } else if awaitsOnlyReplicas {
         judgeReplicas(of: service)
       } else {
         judge(service, outcome, isDeclared: ids.contains(service.id))
@@ -102,7 +113,41 @@ package struct DeployVerdict {
     for server in (watch?.servers ?? [:]).keys.sorted().compactMap(view.service) { judgeRecovery(of: server) }
     let blockers = (services + others).flatMap { StartGate.blockers(of: $0, in: view) }
     let canOthersSucceed = !waiting.isEmpty && failed.isDisjoint(with: blockers)
-    keepsWaiting = isLenient && canOthersSucceed
+    keepsWaiting = (isLenient || offlineFailures > 0 && offlineFailures == failures.count) && canOthersSucceed
+  }
+
+  /// Names the nodes that are down and have a part of the service. Nil if the service is not meant to run.
+  private mutating func noteOfflineSlots(of service: ClusterService) -> OfflineSlots? {
+    guard !service.deleting, !service.control.isStopped else { return nil }
+    // A task that has reported since the wait began is a new one, and has not proved itself.
+    let slots = OfflineSlots(of: service, in: view, now: now) { [since, awaitsOnlyReplicas] in
+      awaitsOnlyReplicas ? $0.status.isUp : $0.hasRun && $0.meta.updatedAt <= since
+    }
+    outOfReach.formUnion(slots.unchanged.map(\.id))
+    guard slots.waiting == nil else { return slots }
+    let name = service.spec.name
+    if !slots.skippedNodes.isEmpty {
+      notes.append("\(name): \(Self.getsItLater(slots.skippedNodes))")
+    } else if !slots.unchanged.isEmpty || service.spec.mode == .global && !slots.currentNodes.isEmpty {
+      notes.append("\(name): \(Self.areDown(slots.currentNodes)), so it may not run there; nothing there has to change")
+    }
+    return slots
+  }
+
+  private func failure(of offline: OfflineSlots) -> Problem? {
+    guard let (name, nodes) = offline.waiting, now >= since + Self.placementGrace,
+      !waitsForNodes || !nodes.contains(where: \.isRebooting), !view.isFailingOver(from: nodes.map(\.id))
+    else { return nil }
+    let message = "cannot be brought up to date; \(Self.getsItLater(nodes.map(\.id)))"
+    return Problem(name: name, message: message, isOwnWords: true)
+  }
+
+  private static func getsItLater(_ nodes: some Collection<NodeID>) -> String {
+    "\(areDown(nodes)), and \(nodes.count == 1 ? "" : "each ")gets the change when it returns"
+  }
+
+  private static func areDown(_ nodes: some Collection<NodeID>) -> String {
+    nodes.count == 1 ? "node \(nodes.sorted().abridgedList) is down" : "nodes \(nodes.sorted().abridgedList) are down"
   }
 
   private func rolloutOutcome(of service: ClusterService, awaiting awaited: Rollout?) -> RolloutOutcome? {
@@ -248,7 +293,8 @@ package struct DeployVerdict {
 
   /// The tasks that should run, from all revisions. If a slot has a task that is up, only that task's revision counts.
   private func replicaTasks(of service: ClusterService) -> [ClusterTask] {
-    let wanted = view.wantedTasks(of: service).sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
+    let wanted = view.wantedTasks(of: service).filter { $0.slot > 0 || !view.isOnDownNode($0) }
+      .sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
     if wanted.allSatisfy({ $0.revision == service.revision }) { return wanted }
     let serving = wanted.filter { !$0.isStandby && settledAt($0, of: service) != nil }
     let revisions = Dictionary(serving.map { ($0.displayName, $0.revision) }) { $1 }
@@ -279,7 +325,7 @@ package struct DeployVerdict {
 
   /// The time from which the task counts as up: when it became healthy, completed, or outlasted its monitor period.
   private func settledAt(_ task: ClusterTask, of service: ClusterService) -> Timestamp? {
-    if task.status.state == .complete { return task.meta.updatedAt }
+    if task.status.state == .complete || outOfReach.contains(task.id) { return task.meta.updatedAt }
     if onlyStarting.contains(service.spec.name), task.hasRun, !view.isOnDownNode(task) { return task.meta.updatedAt }
     guard task.status.isUp, !jobs.contains(service.spec.name) else { return nil }
     // With `awaitsOnlyReplicas`, accept a replica on a down node, or it would block the others' scaling or failover.
@@ -301,13 +347,7 @@ package struct DeployVerdict {
   }
 
   private func placementFailure(of task: ClusterTask) -> String? {
-    guard task.status.state == .pending || view.isOnDownNode(task), isOverdue(task.meta) else { return nil }
-    if let node = task.nodeID, view.isOnDownNode(task) {
-      let isReplaced = view.tasks(ofService: task.serviceID).contains {
-        $0.slot == task.slot && $0.isMeantToRun && !view.isOnDownNode($0)
-      }
-      return isReplaced ? nil : "is on node \(node), which is down; start that node, \(Self.waitHint)"
-    }
+    guard task.status.state == .pending, isOverdue(task.meta) else { return nil }
     if view.service(named: task.spec.networkOf)?.waitsToStart == true { return nil }
     return "fits no node; \(task.status.message); correct that, \(Self.waitHint)"
   }
@@ -351,49 +391,4 @@ package struct DeployVerdict {
       }
     }
   }
-}
-
-extension StoreView {
-  /// Whether something is under way that may free a port, memory or a volume for a pending task.
-  fileprivate var mayMakeRoom: Bool {
-    if cluster?.verifiesData == true || volumes.contains(where: { $0.transfer != nil }) { return true }
-    return tasks.contains { task in
-      guard task.isPlaced, !task.status.state.isTerminal, task.nodeID.flatMap(node)?.state == .ready else {
-        return false
-      }
-      if !task.isMeantToRun || task.nextImage != nil { return true }
-      guard let service = service(task.serviceID), service.rollout?.state == .running else { return false }
-      return task.revision == service.revision && task.provenAt == nil && task.status.health?.state != .unhealthy
-    }
-  }
-}
-
-extension ClusterTask {
-  /// Whether the task is up and its last health check passed. One failed check is enough for false, because it can take
-  /// minutes of retries until the task is marked unhealthy.
-  package var isServing: Bool { status.isUp && status.health?.output.isEmpty != false }
-
-  fileprivate var logsHint: String { "see 'warren service logs \(serviceName)'" }
-  fileprivate var retryHint: String { "run it again with 'warren service update \(serviceName) --force'" }
-
-  fileprivate var givenUpText: String {
-    // A forced update would discard the files that the container has kept.
-    let retry = spec.followsCompose ? "run it again with 'warren service start \(serviceName)'" : retryHint
-    return "failed and its restart policy allows no further attempt; \(status.message); \(logsHint), \(retry)"
-  }
-
-  fileprivate var delayText: String {
-    guard status.state == .running else {
-      let explanation = status.wire.explanation
-      return "is \(status.state)" + (explanation.isEmpty ? "" : ": \(explanation)")
-    }
-    if let health = status.health, !health.isReady { return "is not healthy yet: \(health.output)" }
-    return awaitsPostStart ? "runs its post_start hooks" : "has not run for long enough yet"
-  }
-}
-
-extension TaskHealth {
-  /// Whether the health check's program is missing or not executable. A shell then exits with 126 or 127. The shell's
-  /// message is matched too, because `curl … || exit 1` hides that status.
-  fileprivate var lacksProgram: Bool { output.contains(/exited with 12[67]\b|sh: .*: (command )?not found$/) }
 }

@@ -14,8 +14,10 @@ package struct Condition: Hashable, Sendable, Identifiable {
   /// another program.
   package var summary: String
   package var nextStep: String
-  /// Further details, which may quote a program's output. Only administrators see them, unless `sendsDetail` is set.
+  /// Further details, which may quote a program's output.
   package var detail = ""
+  /// Whether `detail` may quote the value of a variable, so that only an administrator's own client gets it.
+  package var isDetailSecret = false
   /// Whether alerts include `detail` as the reason. Set only if `detail` contains no container output.
   package var sendsDetail = false
   /// The nodes that have the fault.

@@ -28,10 +28,14 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     case restoreIncomplete
     /// A pull was skipped, because it would have replaced an image that was built or loaded.
     case imageNotFromRegistry
+    /// A registry could not be reached, so it has said nothing about the image.
+    case registryAway
     /// A build or a rehearsal failed for a cause outside the change, such as the network.
     case outage
     /// A change could not be tried on a copy, so nothing is known about it.
     case notRehearsed
+    /// An unattended deploy was refused, because it would do something that its owner has to confirm.
+    case needsConsent
   }
 
   package var code: Code

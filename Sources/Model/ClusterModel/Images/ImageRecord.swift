@@ -14,6 +14,8 @@ package struct ImageRecord: Hashable, Sendable, Identifiable {
   /// The digests of the image's indexes and of each platform's manifest. The leader reads them from the archive itself,
   /// so that it need not trust a worker's report.
   package var digests: Set<String>
+  /// The digests of the image's layers. Empty for an image that was loaded before 0.8.0.
+  package var layers: Set<String> = []
   /// The total size of the files in the image archive. A transfer of the image between nodes may not exceed this size.
   package var archiveBytes: Int64
   /// The nodes that the image was loaded on or copied to.

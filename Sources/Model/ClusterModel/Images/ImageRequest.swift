@@ -15,13 +15,15 @@ package struct ImageRequest: Hashable, Sendable {
   }
 }
 
-/// A node's request for an image that another node has loaded from an archive.
+/// A node's request for an image that another node has.
 package struct MissingImage: Hashable, Sendable {
   package var reference: String
   /// The required digest. Empty if the tag has not been resolved to a digest yet.
   package var digest = ""
   /// If the requesting node already has a different image under this name, that image's digest. Otherwise empty.
   package var ownDigest = ""
+  /// Whether a copy that another node has pulled is meant. A node asks for one only if it cannot reach the registry.
+  package var isPulled = false
 
   package init(reference: String, digest: String = "", ownDigest: String = "") {
     self.reference = reference

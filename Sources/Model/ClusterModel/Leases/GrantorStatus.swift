@@ -8,6 +8,8 @@ package struct GrantorStatus: Hashable, Sendable {
   /// The id of the failover that made the grantor stop granting the lease. It is set only after the grantor has saved
   /// that decision to disk, so that the decision survives a restart.
   package var revokedFor: OperationID?
+  /// Set if the primary has given its lease back, and this grantor has granted none since.
+  package var returned: ReturnedLease?
 
   package init(remaining: Duration, silence: Duration, hasHeardPrimary: Bool, revokedFor: OperationID?) {
     self.remaining = remaining

@@ -1,7 +1,7 @@
 /// The calls that a manager makes to a node, apart from assignments: logs, exec, images, peers, usage and volumes.
 ///
 /// The worker implements them. A manager calls the worker of its own node directly, and others over the network.
-package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOperations {
+package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOperations, SpareOperations {
   /// Log lines of one task, oldest first, in batches of those that are at hand. With `follow` the stream stays open
   /// until the task is gone or the reader stops.
   func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<[LogLine], any Error>

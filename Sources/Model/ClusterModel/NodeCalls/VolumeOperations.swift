@@ -33,6 +33,8 @@ package protocol VolumeOperations: RestoreOperations {
   func restoreVolume(_ data: String) async throws
   func listTrash(withSizes: Bool) async throws -> [VolumeCopy]
   func surveyData(paths: [String]) async throws -> NodeData
+  /// Needs `FeatureLevel.survival`.
+  func probeMounts(_ query: MountQuery) async throws -> [String: NodeMount]
   /// Does a three-way merge of the client's files, the volume's files and the last upload, as `sync.rules` allows.
   func syncFiles(_ sync: FileSync, contents: @escaping ArchiveSource) async throws -> FileSyncReport
   /// The list of files that the client last uploaded, which is the base of the next three-way merge. Nil if unknown.

@@ -24,6 +24,10 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   package var state = State.down
   /// When the node was marked as down, if that is known. Use `stateSince`.
   package var downAt: Timestamp?
+  /// When the node last came back from a loss or a reboot. Nil if it has not since the upgrade to 0.8.0.
+  package var returnedAt: Timestamp?
+  /// How many of its returns in a row each came within an hour of the one before.
+  package var flaps = 0
   /// Why the node is in its state.
   package var message = ""
   package var orderedRestart: OrderedRestart?
@@ -71,7 +75,9 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   }
 
   /// When a node that is down went down. For any other node, the last change of its record.
-  package var stateSince: Timestamp { (state == .down ? downAt : nil) ?? meta.updatedAt }
+  package var stateSince: Timestamp { (state == .down || isExpectedBack ? downAt : nil) ?? meta.updatedAt }
+  /// Whether the worker counts as ready only because another one of its outage has returned (`ReturningNodes`).
+  package var isExpectedBack: Bool { isWorker && state == .ready && downAt != nil }
   package var isManager: Bool { roles.contains(.manager) }
   package var isWorker: Bool { roles.contains(.worker) }
 
@@ -108,6 +114,10 @@ package struct NodeDescription: Hashable, Sendable {
   package var bootID = ""
   /// For how long the node was away before its daemon started. Nil if the previous daemon stopped in order.
   package var outage: Duration?
+  /// When the node's daemon started. It grows with each start, so it also identifies that daemon. Nil before 0.8.0.
+  package var startedAt: Timestamp?
+  /// No daemon ran on the node from this time until `startedAt`. Nil if that is unknown, or was only for a moment.
+  package var absentSince: Timestamp?
   package var unknown = UnknownFields()
 
   package init(

@@ -28,8 +28,10 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package static let operability = FeatureLevel(rawValue: 13)
   /// The features of Warren 0.7.0.
   package static let independence = FeatureLevel(rawValue: 14)
+  /// The features of Warren 0.8.0.
+  package static let survival = FeatureLevel(rawValue: 15)
   /// The level of this version.
-  package static let current = independence
+  package static let current = survival
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
@@ -50,6 +52,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
     case .resilience: "the features of Warren 0.5.0"
     case .operability: "the features of Warren 0.6.0"
     case .independence: "the features of Warren 0.7.0"
+    case .survival: "the features of Warren 0.8.0"
     default: "the features of level \(rawValue)"
     }
   }

@@ -22,6 +22,8 @@ package struct Follower: Hashable, Sendable {
   /// The options that the timer was enabled with. A pass by hand has them too, so that it is no less careful.
   package var rehearses = false
   package var wrapper = ""
+  /// The wrappers that replace `wrapper` for single stacks. An empty one means none.
+  package var stackWrappers: [String: String] = [:]
   package var lastPassAt: Timestamp
   /// Why the last pass could not update the checkout.
   package var problem: Problem?

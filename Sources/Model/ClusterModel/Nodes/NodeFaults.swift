@@ -33,6 +33,8 @@ package struct NodeFaults: Hashable, Sendable {
   package var failedHelpers: [String] = []
   /// The stacks whose takeover from Docker has begun and not ended. Only root can read the takeovers' records.
   package var unfinishedTakeovers: [String] = []
+  /// Whether a command is at work on `unfinishedTakeovers`. Otherwise they were interrupted.
+  package var isTakeoverRunning = false
 
   package init() {}
 }

@@ -10,6 +10,8 @@ package struct FailoverRequest: Hashable, Sendable {
   package var isAutomatic = false
   /// The names of the volumes that have never been copied to the standby, and so will be empty after the failover.
   package var emptyVolumes: [String] = []
+  /// Whether the standby's copy is final, so that the failover loses no write although the primary is gone.
+  package var isLossless = false
 
   package init(group: String, epoch: UInt64, dataTime: Timestamp? = nil) {
     self.group = group

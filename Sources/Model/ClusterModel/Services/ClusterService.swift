@@ -36,6 +36,9 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   package var scheduleState = ScheduleState()
   /// The preferred node for the first replica. Set if the service publishes a port on a specific host address.
   package var portNode: NodeID?
+  /// A node that has the service's pulled image and none of its tasks. A task that loses its node prefers this one,
+  /// since the registry may refuse the image by then: a login from a CI job soon expires.
+  package var spareImageNode: NodeID?
   package var unknown = UnknownFields()
 
   package init(id: ServiceID, spec: ServiceSpec) {

@@ -28,6 +28,8 @@ package struct Rollout: Hashable, Sendable {
   package var isRolledBackByFailure = false
   /// Whether the rollout only moves tasks between nodes. Such a rollout keeps the previous rollout's `from`.
   package var isRebalance = false
+  /// Whether the leader began this rebalance by itself. A failure then ends it, and pauses nothing.
+  package var isAutomatic = false
   /// The number of new tasks that have failed since the rollout began or was last resumed.
   package var failures = 0
   /// Every task that has been counted as failed since the rollout began, oldest first.

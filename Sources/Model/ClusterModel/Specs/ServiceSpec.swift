@@ -43,10 +43,18 @@ package struct ServiceSpec: Hashable, Sendable {
   package var backups: [String: BackupPolicy] = [:]
   /// The standby policies of the service's data, by mount target. Changing them restarts no task.
   package var standbys: [String: StandbyPolicy] = [:]
+  /// The policy for all other data that the service writes, as far as that data can have a standby (`StandbyDefaults`).
+  package var defaultStandby: StandbyPolicy?
+  /// The mount targets that have `standby: false`, and `everyTarget` if the service or its file has. This needs no
+  /// feature level, because files with that value must stay deployable while a manager is older.
+  package var declinedStandbys: Set<String> = []
   /// The policy for automatic image checks; nil disables them. Changing it restarts no task.
   package var imageUpdates: ImageUpdatePolicy?
   /// The targets of the mounts whose data an update does not copy, and a rollback does not replace.
   package var uncopiedTargets: [String] = []
+  /// Whether the service's anonymous volumes are a cache: they keep no task on its node, get no backup or standby, and
+  /// go to the trash when they are left behind. Changing this restarts no task.
+  package var isDisposable = false
   package var unknown = UnknownFields()
 
   package init(name: String, mode: Mode = .replicated(replicas: 1), task: TaskSpec) {

@@ -19,6 +19,8 @@ package struct StandbyPolicy: Hashable, Sendable {
 
   /// The warning that is shown wherever a standby is offered.
   package static let lossWarning = "after a failover, writes since the last copy are lost"
+  /// The cost that is named wherever `auto` is recommended.
+  package static let leaseCost = "the service stops while no lease can be had"
   package static let roomNote = "each of its two nodes needs room for twice the data, or once on XFS or btrfs"
 
   package func validate() throws(WarrenError) {

@@ -12,8 +12,14 @@ package struct StackSource: Hashable, Sendable {
   package var ignoresUnsupported = false
   /// The files, build contexts and mounts that are in the checkout. A change at or below one of them needs a deploy.
   package var inputs: [String] = []
+  /// The inputs that only builds read. No container sees them change.
+  package var buildInputs: [String] = []
   /// The names of the variables that had a value.
   package var variables: [String] = []
+  /// The names of the variables that were not set, and had no default.
+  package var missingVariables: [String] = []
+  /// The digest of each file that the last deploy has read. Empty if that deploy was made before 0.8.0.
+  package var digests: [String: String] = [:]
   /// The last commit that was deployed, or found to change nothing. Empty if it is unknown.
   package var commit = ""
   /// An earlier commit whose mounted files and builds the containers may still have, because a deploy by hand does not
@@ -23,6 +29,8 @@ package struct StackSource: Hashable, Sendable {
   package var isUnfinished = false
   /// Whether someone has rolled the stack back since the last deploy by hand.
   package var wasRolledBack = false
+  /// A followed checkout from which the stack was deployed, until a deploy by hand took other files. Empty if none.
+  package var formerCheckout = ""
   package var failure: FollowFailure?
 
   /// The number of digits with which a commit is recorded and shown.
@@ -33,6 +41,9 @@ package struct StackSource: Hashable, Sendable {
     self.checkout = checkout
     self.directory = directory
   }
+
+  /// Whether the stack's deploy may be that of another commit than `commit`.
+  package var mayRunOtherCommit: Bool { isUnfinished || failure?.isBeforeDeploy == false }
 }
 
 /// Why a followed stack does not run the files of a commit.
@@ -47,6 +58,10 @@ package struct FollowFailure: Hashable, Sendable {
     case filesGone
     /// Another user or a container can write a Compose file.
     case writable
+    /// The deploy would do something that the owner has to confirm, such as overwrite an edited file.
+    case waiting
+    /// The commit changes a file that another stack uses too, and that stack has not passed.
+    case sharesFile
   }
 
   package var kind: Kind
@@ -58,6 +73,12 @@ package struct FollowFailure: Hashable, Sendable {
   /// The inputs that the stack has at that commit.
   package var inputs: [String] = []
   package var since = Timestamp(seconds: 0)
+  /// When the last attempt ended in an outage.
+  package var triedAt: Timestamp?
+  /// Whether the stack still has the deploy of its source's commit.
+  package var isBeforeDeploy = false
+  /// Whether the stack's files could not be read. An env file outside git may be the cause, so each pass reads again.
+  package var isOfReading = false
 
   package init(_ kind: Kind, commit: String, reason: String) {
     self.kind = kind
@@ -66,5 +87,12 @@ package struct FollowFailure: Hashable, Sendable {
   }
 
   /// Whether the commit is tried again only after the stack's files have changed.
-  package var isFinal: Bool { kind == .failed || kind == .notRehearsed }
+  package var isFinal: Bool { kind == .failed && !isOfReading || kind == .notRehearsed }
+
+  /// When a commit is tried again after an outage. Each pass tries for ten minutes. Then the delay is half of the time
+  /// that the outage has lasted, and at most an hour, because an attempt may build and rehearse.
+  package var retryAt: Timestamp? {
+    guard let triedAt, triedAt - since >= .seconds(600) else { return nil }
+    return triedAt + min((triedAt - since) / 2, .seconds(3600))
+  }
 }

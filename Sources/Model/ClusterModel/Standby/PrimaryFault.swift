@@ -4,6 +4,8 @@ package struct PrimaryFault: Hashable, Sendable {
     case disk = 1
     case runtime
     case mesh
+    /// The machine is shutting down, and has given its lease back.
+    case shutdown
   }
 
   package var kind: Kind
@@ -16,12 +18,12 @@ package struct PrimaryFault: Hashable, Sendable {
 
   /// How long the fault must last before an automatic failover, which loses writes, may begin.
   ///
-  /// A disk fault needs no wait, because a file system stays read-only until it is repaired. A runtime fault has the
-  /// longest wait, because containers keep running while containerd restarts. A mesh fault is reported only after the
-  /// path has already been down for a while.
+  /// A disk fault needs no wait, because a file system stays read-only until it is repaired, and a stall is reported
+  /// only after a minute. A runtime fault has the longest wait, because containers keep running while containerd
+  /// restarts. A mesh fault is reported only after the path has already been down for a while.
   package var grace: Duration {
     switch kind {
-    case .disk: .zero
+    case .disk, .shutdown: .zero
     case .runtime: .seconds(60)
     case .mesh: .seconds(20)
     }
@@ -32,6 +34,7 @@ package struct PrimaryFault: Hashable, Sendable {
     switch kind {
     case .disk: "cannot write to the data's file system"
     case .runtime: "cannot use its container runtime"
+    case .shutdown: "is shutting down"
     case .mesh: "is cut off from the mesh"
     }
   }

@@ -11,7 +11,7 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
     package var at: Timestamp
     package var from: NodeID
     package var to: NodeID
-    /// The time of the promoted copy; later writes were lost. Nil for a planned switchover, which loses no writes.
+    /// The time of the promoted copy; later writes were lost. Nil if no write was lost.
     package var dataTime: Timestamp?
 
     package init(at: Timestamp, from: NodeID, to: NodeID, dataTime: Timestamp?) {

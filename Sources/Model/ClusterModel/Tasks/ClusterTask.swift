@@ -35,6 +35,8 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var retiredAt: Timestamp?
   /// The target revision of the rollout that stopped this task. 0 if no rollout stopped it.
   package var supersededBy: UInt64 = 0
+  /// Whether the task was stopped because it failed on its node, so that its replacement tries another one.
+  package var hasFailedOnNode = false
   /// The image digest that the task's revision had resolved to when the task was created. Empty if none was known yet.
   package var imageDigest = ""
   /// The image that a rollback of the service would need. The task's node keeps that image.

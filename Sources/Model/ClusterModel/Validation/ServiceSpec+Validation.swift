@@ -24,6 +24,11 @@ extension ServiceSpec {
     try validateSchedule()
     for policy in backups.values { try policy.validate() }
     for policy in standbys.values { try policy.validate() }
+    try defaultStandby?.validate()
+    if defaultStandby != nil, declinedStandbys.contains(Self.everyTarget) {
+      throw .invalid("the standby of \(name) is not valid", "it is both set and declined", "leave one of the two out")
+    }
+    try validateDisposable()
     try imageUpdates?.validate()
     try update.validate(of: "update")
     try rollback.validate(of: "rollback")
@@ -77,7 +82,7 @@ extension ServiceSpec {
   }
 
   private func validateSize() throws(WarrenError) {
-    let names = (startsAfter + startsAfterStart + restartsWith + uncopiedTargets)
+    let names = (startsAfter + startsAfterStart + restartsWith + uncopiedTargets + Array(declinedStandbys))
       .reduce(name.utf8.count) { $0 + $1.utf8.count }
     let size = labels.reduce(names + unknown.bytes.count + task.approximateBytes) {
       $0 + $1.key.utf8.count + $1.value.utf8.count

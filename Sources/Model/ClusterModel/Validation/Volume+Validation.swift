@@ -17,7 +17,7 @@ extension ClusterVolume {
     }
     try options.validate(of: name)
     try backup?.validate()
-    if options.isShared, nodeID != nil {
+    if options.isShared, nodeID != nil, shared == nil {
       throw .invalid("volume \(name) cannot have a node", "every node mounts it", "leave --node out")
     }
   }
@@ -66,7 +66,7 @@ extension ServiceSpec {
       !["/run/", "/var/run/", "/dev/", "/sys/", "/proc/"].contains { "\(mount.source)/".hasPrefix($0) }
     }
     guard let mount, mode != .global, !task.pinsSlots, !namesNodes else { return nil }
-    return
-      "it writes to \(mount.source) of its node, and would start without that data on another; use --pin, a node constraint or a volume"
+    return "it writes to \(mount.source) of its node, and finds that data on another only if the nodes share the path; "
+      + "otherwise use --pin, a node constraint or a volume"
   }
 }

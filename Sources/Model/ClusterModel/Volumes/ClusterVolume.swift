@@ -97,7 +97,7 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   package var labels: [String: String] = [:]
   package var driver: String
   package var options = VolumeOptions()
-  /// The node that has the data. Nil until the first use, and always for a network volume.
+  /// The node that has the data. Nil until the first use, and for a network volume without a standby.
   package var nodeID: NodeID?
   /// The name of the volume's directory on its node. A copy of the data always gets a new directory name, so a move
   /// takes effect by updating `dataID` and `nodeID`.
@@ -129,6 +129,7 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   package var standby: StandbyPolicy?
   /// The standby policy that the volume's services last declared. Each new declaration also overwrites `standby`.
   package var declaredStandby: StandbyPolicy?
+  package var shared: SharedStorage?
   package var superseded: Superseded?
   /// When the data last moved away from an unreachable node. That node may still be backing up its stale copy, so this
   /// time is used to recognise those backups.

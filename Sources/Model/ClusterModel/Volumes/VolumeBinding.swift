@@ -21,6 +21,10 @@ package struct VolumeBinding: Hashable, Sendable {
   package var createsSubpath: Bool
   /// Whether the credentials in `options` are masked. If so, the node receives them in the secret `credentialsID`.
   package var isSealed: Bool
+  /// For a path on a shared file system, the mount that has to hold it before the task starts.
+  package var mount: NodeMount?
+  /// Whether the task may run on any node that has that file system.
+  package var isSpread = false
 
   package init(_ volume: ClusterVolume, at target: String, pins: Bool) {
     (self.target, volumeID, name, dataID, options) = (target, volume.id, volume.name, volume.dataID, volume.options)
@@ -36,14 +40,19 @@ package struct VolumeBinding: Hashable, Sendable {
 
 extension ClusterTask {
   /// Whether the slot's data keeps the task on its node, even when that node is down or draining.
-  package var isPinned: Bool { slot > 0 && (spec.pinsSlots || (volumes + paths).contains(where: \.pins)) }
+  package var isPinned: Bool {
+    let createsPath = spec.container.mounts.contains { $0.createsSource && !$0.readOnly && !isSpread(at: $0.target) }
+    return slot > 0 && (spec.pin || createsPath || (volumes + paths).contains(where: \.pins))
+  }
+
+  package func isSpread(at target: String) -> Bool { (volumes + paths).contains { $0.isSpread && $0.target == target } }
 
   /// The data that keeps the task on its node during a drain, but is left behind if the node is lost: the task's
   /// anonymous volumes, and the paths that it writes to.
   package var unpinnedData: [VolumeBinding] {
     guard slot > 0, run == nil else { return [] }
     let unbound = status.anonymousVolumes.filter { path in !volumes.contains { $0.target == path } }
-    return volumes.filter(\.isAnonymous) + paths.filter { spec.writtenPaths.contains($0.path) }
+    return volumes.filter(\.isAnonymous) + paths.filter { spec.writtenPaths.contains($0.path) && !$0.isSpread }
       + unbound.map { VolumeBinding(newAnonymousVolume(at: $0), at: $0, pins: false) }
   }
 

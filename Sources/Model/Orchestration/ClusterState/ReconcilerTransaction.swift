@@ -15,6 +15,8 @@ package protocol ReconcilerTransaction {
   /// True after a restore, until the volume records have been compared with the nodes' disks.
   var isVerifyingData: Bool { get }
   var dataRecovery: DataRecovery? { get }
+  /// The room that failovers need.
+  var roomClaims: [RoomClaim] { get }
   /// Whether the service may be deleted now, because the services that must stop before it are gone.
   func mayDelete(_ service: ClusterService) -> Bool
   func service(_ id: ServiceID) -> ClusterService?

@@ -5,13 +5,17 @@ package import ClusterModel
 /// 1. `obstacle` says whether an automatic failover may begin. The leader then commits the decision to promote.
 /// 2. `step` waits until the leader and the standby node have stopped granting leases, and all leases have expired.
 /// 3. The expiry cuts off a fenced primary, so the standby copy can become the live data. See docs/design/failover.md.
+///
+/// A final copy (`isFinal`) needs no wait: its primary has stopped writing, and has had no lease since.
 package enum Promotion {
   /// The copy on the standby's node.
   package struct Replica: Hashable, Sendable {
     package var epoch: UInt64
     package var generation: UInt64
     package var isFenced: Bool
+    /// For how long the primary may have written after the copy was made.
     package var age: Duration
+    package var isFinal = false
 
     package init(epoch: UInt64, generation: UInt64, isFenced: Bool, age: Duration) {
       self.epoch = epoch
@@ -66,11 +70,25 @@ package enum Promotion {
     guard terms.promotion == nil else { return .underWay }
     guard isPrimaryDown else { return .primaryIsUp }
     guard let standby else { return .standbyIsAway }
+    if let obstacle = obstacle(in: replica, terms, maxLoss: maxLoss) { return obstacle }
+    // If the standby's node has restarted too, the whole site was shut down, and the primary gets its time to boot.
+    if replica?.isFinal == true, standby.grantor.hasHeardPrimary { return nil }
+    return mayPrimaryReturn(leader: leader, standby: standby) ? .primaryMayReturn : nil
+  }
+
+  /// Why the copy may not replace the primary automatically. Waiting does not change this once the primary is lost.
+  package static func obstacle(in replica: Replica?, _ terms: LeaseTerms, maxLoss: Duration) -> Obstacle? {
     guard let replica, replica.epoch == terms.epoch else { return .noReplica }
     guard replica.generation == terms.generation else { return .notFenced }
     guard replica.isFenced else { return .notFenced }
-    guard replica.age <= maxLoss else { return .tooOld }
-    return mayPrimaryReturn(leader: leader, standby: standby) ? .primaryMayReturn : nil
+    return replica.isFinal || replica.age <= maxLoss ? nil : .tooOld
+  }
+
+  /// Whether the standby's copy has all writes of the primary. A later daemon of the primary writes only with a lease.
+  /// The standby's node forgets `returned` before it grants one, and a leader first stores that the daemon has started.
+  /// - Parameter registered: the start of the primary's daemon, as it is stored.
+  package static func isFinal(_ returned: ReturnedLease?, _ terms: LeaseTerms, registered: Timestamp?) -> Bool {
+    returned.map { $0.generation == terms.generation && $0.daemon == registered } ?? false
   }
 
   /// Whether to give the primary more time to return, because a failover loses writes. The leader fails over promptly
@@ -89,10 +107,13 @@ package enum Promotion {
   }
 
   /// The next step of a promotion whose intent was committed.
-  package static func step(of promotion: OperationID, leader: GrantorStatus, standby: GrantorStatus) -> Step {
+  package static func step(
+    of promotion: OperationID, leader: GrantorStatus, standby: GrantorStatus, isFinal: Bool = false
+  ) -> Step {
     guard leader.revokedFor == promotion else { return .abandon }
     // Compare the ids: if the standby node stopped granting for an older, cancelled promotion, it will soon resume.
     guard standby.revokedFor == promotion else { return .wait(.milliseconds(200)) }
+    if isFinal { return .promote }
     let remaining = max(leader.remaining, standby.remaining)
     return remaining > .zero ? .wait(min(remaining, .seconds(1))) : .promote
   }

@@ -10,7 +10,16 @@ extension ClusterTask {
     return status.attempt >= 5 || status.attempt >= 3 && meta.updatedAt - meta.createdAt >= .seconds(10)
   }
 
+  /// Whether the task has crashed for about half a minute, so that it is worth trying another node.
+  var hasCrashedRepeatedly: Bool { crashes?.count ?? 0 >= 5 && status.state == .waiting && !status.isStopped }
+
   package var couldNotStart: Bool { status.lastExit?.cause == .couldNotStart }
+
+  /// The slot's last task, if that was stopped so that this one tries another node.
+  func predecessorThatFailed(among slot: [ClusterTask]) -> ClusterTask? {
+    let last = slot.filter { $0.retiredAt != nil }.min(by: ServicePlanner.isRetiredLater)
+    return last.flatMap { $0.hasFailedOnNode && $0.revision == revision ? $0 : nil }
+  }
 
   /// The last lines of the task's log, as its worker reported them.
   package var lastLines: [String] {

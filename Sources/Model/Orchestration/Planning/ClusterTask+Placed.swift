@@ -20,5 +20,5 @@ extension ClusterTask {
   }
 
   /// Whether the task takes up resources and host ports on this node.
-  func isOccupying(_ node: NodeID) -> Bool { nodeID == node && isPlaced && !status.state.isTerminal }
+  package func isOccupying(_ node: NodeID) -> Bool { nodeID == node && isPlaced && !status.state.isTerminal }
 }

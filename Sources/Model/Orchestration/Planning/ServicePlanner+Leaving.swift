@@ -12,10 +12,20 @@ extension ServicePlanner {
     if hasToGo(task) { return false }
     // The task may still be running. Keep it, in case its node comes back before the replacement is up.
     if node.state == .down {
-      return task.slot > 0 && (task.revision == template.number ? !service.isRolling : isFallback(task))
+      // The replacement may have changed the data under it by now.
+      let hasRival = others.contains { $0.id != task.id && $0.status.state >= .starting && Self.isNewer($0, task) }
+      if task.writesSharedVolume, hasRival { return false }
+      if task.revision == template.number { return task.slot > 0 && !service.isRolling }
+      return task.slot > 0 && (isFallback(task) || awaitsSite(of: node))
     }
     return task.revision == template.number
       ? isDraining && task.slot > 0 && !task.writesSharedVolume : isReplacedLast(by: template, others)
+  }
+
+  /// Whether only nodes that are down, such as this one, may run the current revision. The update then waits for their
+  /// return, and keeps its order.
+  private func awaitsSite(of node: ClusterNode) -> Bool {
+    service.isRolling && rules.allow(node) && !nodes.nodes.values.contains { $0.state == .ready && rules.allow($0) }
   }
 
   /// Whether the task is the version that worked, beside a replacement that has failed. It stays while its container

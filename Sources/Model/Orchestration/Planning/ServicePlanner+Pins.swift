@@ -19,12 +19,15 @@ extension ServicePlanner {
   /// Whether the task must stay on its node: either the task has data there, without which a replacement would wait or
   /// start empty, or the task is waiting for the node to reboot.
   func isHeldByData(_ task: ClusterTask) -> Bool {
-    if task.isPinned { return true }
+    if task.withoutDisposableVolumes(of: service.spec).isPinned { return true }
     guard let node = task.nodeID.flatMap({ nodes[$0] }) else { return false }
+    if staying.contains(task.id) { return true }
     return node.isReadyOrRebooting && hasData(task) || node.isRebooting && staysForReboot(task)
   }
 
-  private func hasData(_ task: ClusterTask) -> Bool { task.staysDuringDrain || staying.contains(task.id) }
+  private func hasData(_ task: ClusterTask) -> Bool {
+    task.withoutDisposableVolumes(of: service.spec).staysDuringDrain || staying.contains(task.id)
+  }
 
   private func leavesForReboot(_ task: ClusterTask) -> Bool {
     task.slot > 0 && task.run == nil && !service.appliedControl.isStopped && !hasData(task) && !staysForReboot(task)
@@ -68,6 +71,8 @@ extension ClusterTask {
 
   /// Whether a task on another node would write to the same data.
   var writesSharedVolume: Bool {
-    volumes.contains { $0.options.isShared && spec.container.mount(at: $0.target)?.readOnly != true }
+    (volumes + paths).contains {
+      ($0.options.isShared || $0.mount != nil) && spec.container.mount(at: $0.target)?.readOnly != true
+    }
   }
 }

@@ -49,6 +49,22 @@ extension ServicePlanner {
     return .keep
   }
 
+  /// Whether the task crashes on its node alone, and its slot has not tried another node with this revision.
+  func triesAnotherNode(_ task: ClusterTask, history: [ClusterTask]) -> Bool {
+    guard isMovable, task.hasCrashedRepeatedly, task.nodeID.map(nodes.isUp) == true, hasAlternative(for: task),
+      !task.withoutDisposableVolumes(of: service.spec).isTiedToNode
+    else { return false }
+    let failsElsewhere = tasks.values.contains {
+      $0.isMeantToRun && $0.nodeID != task.nodeID && $0.crashes.map { now - $0.lastAt < Self.seriesGap } == true
+    }
+    return !failsElsewhere && !history.contains { $0.hasFailedOnNode && $0.revision == task.revision }
+  }
+
+  mutating func leaveFailingNode(_ task: ClusterTask) {
+    tasks[task.id]?.hasFailedOnNode = true
+    retire(task, as: .shutdown)
+  }
+
   /// Whether the task is not running and cannot start, because its node's container runtime does not respond. The
   /// worker cannot confirm that such a task has stopped, so callers should not wait for that confirmation.
   func isStuck(_ task: ClusterTask) -> Bool {

@@ -119,6 +119,7 @@ extension ServicePlanner {
     for slot in slots { prove(slot) }
     let revision = service.revision
     if service.rollout?.state == .running { countFailures(in: slots) }
+    if service.rollout?.isAutomatic == true, endsAutomaticMove(in: slots) { return }
     if let rollout = blueGreen { return advance(rollout, of: slots) }
     // If a failure has just started a rollback, stop here: the old constraints may select different nodes than `slots`.
     guard let rollout = service.rollout, rollout.state == .running, service.revision == revision else { return }
@@ -167,6 +168,7 @@ extension ServicePlanner {
       $0.isMeantToRun && $0.revision != service.revision && tasks[$0.id]?.desiredState != .running
     }
     if isLettingGo { return }
+    if service.rollout?.isAutomatic == true { service.rollout?.message = "" }
     service.rollout?.state = .completed
     service.rollout?.endedAt = now
   }
@@ -206,6 +208,7 @@ extension ServicePlanner {
     let policy = service.rolloutPolicy
     // Attach the failed task's log lines last, because `failRollout` may replace the rollout with a rollback.
     defer { if let last { service.rollout?.lastLines = last.lastLines } }
+    if service.rollout?.isAutomatic == true { return }
     guard let last, let rollout = service.rollout,
       Double(rollout.failures) > policy.maxFailureRatio * Double(slots.count)
     else { return }
@@ -262,7 +265,8 @@ extension ServicePlanner {
       // A Compose health check has its own timings, so the task is late only once it is unhealthy. Even then, do not
       // pause the rollout if no old task is left to protect: the new task may be a database that is importing data.
       let hasFallback = tasks.values.contains { $0.isMeantToRun && $0.revision != task.revision }
-      return task.status.health?.state == .unhealthy && (hasFallback || service.rolloutPolicy.failureAction != .pause)
+      let wouldPause = service.rolloutPolicy.failureAction == .pause && service.rollout?.isAutomatic != true
+      return task.status.health?.state == .unhealthy && (hasFallback || !wouldPause)
     }
     // A running task with no readiness check is unready only when it has just exited. Wait for the next status report.
     guard let check = task.readinessCheck else { return false }
@@ -350,7 +354,7 @@ extension ClusterTask {
   }
 
   /// Why the task failed, for display.
-  fileprivate var failureText: String {
+  var failureText: String {
     if !status.postStartFailure.isEmpty { return status.postStartFailure }
     if let health = status.health, status.state == .running, !health.isReady {
       return health.output.isEmpty ? "not ready in time" : "not ready in time: \(health.output)"

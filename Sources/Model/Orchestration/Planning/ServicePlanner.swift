@@ -23,8 +23,10 @@ package struct ServicePlanner {
   var wakeAt: Timestamp?
   /// Whether the rollout must not begin further slots, because the service is stopped or is waiting for a dependency.
   var isHeld = false
-  /// Tasks that cannot leave a draining or rebooting node, because their network namespace has a stateful task.
+  /// Tasks that cannot leave a draining, rebooting or lost node, because their network namespace has a stateful task.
   var staying: [TaskID] = []
+  /// Whether a rebalance could move the service's tasks, were they up.
+  var isMovable = false
   /// The slots that this plan selects for updating to the service's current revision.
   var turn: Set<Slot.Key> = []
   private let serviceBefore: ClusterService
@@ -44,11 +46,12 @@ package struct ServicePlanner {
 
   package static func plan(
     service: ClusterService, tasks: [ClusterTask], nodes: NodeDirectory, isHeld: Bool = false, staying: [TaskID] = [],
-    now: Timestamp, newID: @escaping () -> TaskID
+    isMovable: Bool = false, now: Timestamp, newID: @escaping () -> TaskID
   ) -> ServicePlan {
     var planner = Self(service: service, tasks: tasks, nodes: nodes, now: now, newID: newID)
     planner.isHeld = isHeld || service.appliedControl.isStopped
     planner.staying = staying
+    planner.isMovable = isMovable
     planner.bringBackWhatIsAhead()
     planner.pinImages()
     planner.withdrawImageRequests()
@@ -143,6 +146,7 @@ package struct ServicePlanner {
     for duplicate in staying.dropFirst() { replace(duplicate, by: template) }
     if let task = staying.first {
       switch verdict(on: task, template, history: members) {
+      case .keep where triesAnotherNode(task, history: members): leaveFailingNode(task)
       case .keep: break
       case .replace(let due) where due > now: wakeAt = min(wakeAt ?? due, due)
       case .replace: replace(task, by: template)
@@ -197,6 +201,8 @@ package struct ServicePlanner {
     task.nodeID = slot.key.node
     task.isStandby = standsBy(template, in: slot)
     task.status = TaskStatus(state: .pending, since: now)
+    // The crash loop stays a condition until the new task has run for a while.
+    task.crashes = task.predecessorThatFailed(among: members(of: slot))?.crashes
     tasks[task.id] = task
   }
 

@@ -67,6 +67,8 @@ package struct Agenda {
     }
   }
 
+  package mutating func addPlacement() { placement = true }
+
   package mutating func noteVolumeChange() {
     placement = true
     services.formUnion(waiting)
@@ -77,11 +79,17 @@ package struct Agenda {
     guard let task = new ?? old else { return }
     let ended = new.map { $0.status.state.isTerminal && old?.status.state.isTerminal != true } ?? true
     let takesOver = isMoving && new?.status.isUp == true && old?.status.isUp != true
+    let beginsToWrite =
+      isMoving && task.status.state >= .starting && old?.status.state != task.status.state
+      && task.writesSharedVolume
+    let hasCrashed = task.crashes?.count != old?.crashes?.count && task.hasCrashedRepeatedly
     let isWatched = rolling.contains(task.serviceID) && (old?.progress != new?.progress)
     let isUpdate = old != nil && new != nil
     let hasResolved = isUpdate && old?.status.imageDigest != new?.status.imageDigest
     let hasNewDesiredState = old != nil && old?.desiredState != new?.desiredState
-    if ended || takesOver || isWatched || hasResolved || hasNewDesiredState { services.insert(task.serviceID) }
+    if ended || takesOver || beginsToWrite || hasCrashed || isWatched || hasResolved || hasNewDesiredState {
+      services.insert(task.serviceID)
+    }
     // Plan the waiting services again only when a fact that they depend on changes, and not after every report.
     if !waiting.isEmpty, old?.standing != new?.standing { services.formUnion(waiting) }
     if old == nil, task.run != nil { services.insert(task.serviceID) }
@@ -142,6 +150,7 @@ private struct NodeFacts: Equatable {
   let state: ClusterNode.State
   let isRebooting: Bool
   let runtimeProblem: String
+  let isOwnDiskStalled: Bool
   let description: NodeDescription
 
   let imageSupport: [String: Bool]
@@ -154,6 +163,7 @@ private struct NodeFacts: Equatable {
     state = node.state
     isRebooting = node.isRebooting
     runtimeProblem = node.runtimeProblem
+    isOwnDiskStalled = node.isOwnDiskStalled
     description = node.description
     imageSupport = node.imageSupport
   }

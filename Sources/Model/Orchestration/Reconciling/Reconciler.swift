@@ -19,6 +19,10 @@ package struct Reconciler {
     package var failed: [ServiceID: any Error] = [:]
     /// When to retry the tasks that could not be placed.
     package var placeAgainAt: Timestamp?
+    /// What each of those tasks lacks.
+    package var unplaced: [TaskID: LossCause] = [:]
+    /// The services of which a task was told to stop, to make way for a failover.
+    package var makingWay: Set<ServiceID> = []
     /// Whether work remains that did not fit into this transaction.
     package var hasMore = false
   }
@@ -62,7 +66,12 @@ package struct Reconciler {
       }
       if budget.isExhausted { break }
     }
-    if placement { outcome.placeAgainAt = try place(in: &transaction, &budget) }
+    if placement {
+      let pass = try place(in: &transaction, &budget)
+      outcome.placeAgainAt = pass.tryAgainAt
+      outcome.unplaced = pass.causes
+      outcome.makingWay = Set(pass.makingWay.map(\.serviceID))
+    }
     outcome.hasMore = budget.isExhausted
     return outcome
   }
@@ -84,11 +93,22 @@ package struct Reconciler {
     let tasks = transaction.tasks(ofService: service.id)
     let staying = tasks.filter { task in
       guard task.isMeantToRun, let node = task.nodeID.flatMap({ nodes[$0] }) else { return false }
-      guard node.availability == .drain || node.isRebooting else { return false }
-      return task.sharesNetwork(among: transaction.services) && DataGraph(transaction).dataInNetwork(of: task) != nil
+      guard node.availability == .drain || node.isRebooting || node.state == .down,
+        task.sharesNetwork(among: transaction.services), let data = DataGraph(transaction).dataInNetwork(of: task)
+      else { return false }
+      // The task that has such data waits for the lost node, and would not find its network there afterwards.
+      return node.isReadyOrRebooting || data.kind != .anonymous || data.standby != nil
     }
+    let isMovable =
+      tasks.contains(where: \.hasCrashedRepeatedly) && !service.spec.isSingleContainer
+      && Rebalancer.movableServices(Array(transaction.services)).contains { $0.id == service.id }
     var plan = ServicePlanner.plan(
-      service: service, tasks: tasks, nodes: nodes, isHeld: isHeld, staying: staying.map(\.id), now: now, newID: newID)
+      service: service, tasks: tasks, nodes: nodes, isHeld: isHeld, staying: staying.map(\.id), isMovable: isMovable,
+      now: now, newID: newID)
+    // No change of this service shows that the other one has given up its data.
+    if staying.contains(where: { $0.nodeID.map(nodes.isUp) == false }) {
+      plan.wakeAt = min(plan.wakeAt ?? now + .seconds(10), now + .seconds(10))
+    }
     if begins || applies, plan.service == nil, !plan.removesService { plan.service = service }
     return plan
   }
@@ -140,13 +160,14 @@ package struct Reconciler {
   }
 
   private func place(in transaction: inout some ReconcilerTransaction, _ budget: inout TransactionBudget) throws
-    -> Timestamp?
+    -> Scheduler.Pass
   {
     let isNew = { (task: ClusterTask) in task.meta.version == 0 }
     let before = transaction
     let placement = Scheduler.placement(
       of: before.tasks, nodes: before.nodes, volumes: VolumeBinder(before) { [newID] in VolumeID(newID().rawValue) },
-      now: now)
+      claims: before.roomClaims, spareImageNode: { before.service($0)?.spareImageNode }, now: now)
+    for task in placement.makingWay where budget.take(task, volumes: [], service: nil) { try transaction.put(task) }
     var paid: Set<ServiceID> = []
     for task in placement.changed {
       let volumes = placement.volumes[task.id] ?? []
@@ -162,6 +183,6 @@ package struct Reconciler {
         try transaction.put(pinning)
       }
     }
-    return placement.tryAgainAt
+    return placement
   }
 }

@@ -24,6 +24,9 @@ struct NodeLoad {
   /// the node stay reserved for their replacements.
   private(set) var stoppingByService: [ServiceID: Int] = [:]
   private(set) var taskCount = 0
+  /// The tasks for which a `RoomClaim` holds room here, and those that make way for it.
+  fileprivate(set) var held: [ClusterTask] = []
+  fileprivate(set) var leaving: [ClusterTask] = []
   /// The number of tasks that have recently failed on this node, by service.
   private var failures: [ServiceID: Int] = [:]
   private static let mostFailures = 5
@@ -56,7 +59,19 @@ struct NodeLoad {
     return total > 0 ? max(0, total - reserved.nanoCPUs) : nil
   }
 
+  /// The load once the `held` tasks have come, and the `leaving` tasks have gone.
+  var expected: NodeLoad {
+    var load = self
+    for task in held { load.add(task) }
+    for task in leaving {
+      load.reserved.memoryBytes -= task.spec.reservations.memoryBytes
+      load.reserved.nanoCPUs -= task.spec.reservations.nanoCPUs
+    }
+    return load
+  }
+
   mutating func add(_ task: ClusterTask) {
+    held.removeAll { $0.hasSlot(of: task) }
     reserved = reserved + task.spec.reservations
     let sharedBy = task.spec.network == .bridge && task.run == nil ? task.serviceID : nil
     let isIdle = task.control.isStopped && task.status.isStopped
@@ -161,6 +176,9 @@ struct ClusterLoad {
     running[task.serviceName, default: []].append((task.slot, nodes[position].node.id))
   }
 
+  mutating func hold(_ task: ClusterTask, at position: Int) { nodes[position].held.append(task) }
+  mutating func expectDeparture(of task: ClusterTask, from position: Int) { nodes[position].leaving.append(task) }
+
   /// Ranks the given nodes for the task; lower is better. The two most important criteria are whether the node's
   /// manager would have to give up a port, and whether the node lacks optional devices.
   ///
@@ -180,7 +198,7 @@ struct ClusterLoad {
   }
 
   func candidates(for task: ClusterTask) -> [(position: Int, Preference)] {
-    let filters = [AvailabilityFilter()] + Scheduler.filters(for: task, self)
+    let filters = [AvailabilityFilter()] + Scheduler.filters(for: task, self) + [HeldRoomFilter(task: task)]
     let fitting = nodes.indices.filter { position in filters.allSatisfy { $0.check(nodes[position]) == nil } }
     return Array(zip(fitting, preferences(fitting, for: task)))
   }

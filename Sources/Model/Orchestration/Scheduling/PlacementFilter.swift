@@ -14,6 +14,7 @@ struct AvailabilityFilter: PlacementFilter {
     if !load.node.isWorker { return .notWorker }
     if load.node.state != .ready { return .down }
     if !load.node.runtimeProblem.isEmpty { return .runtime(load.node.runtimeProblem) }
+    if load.node.isOwnDiskStalled { return .runtime("its disk has stalled") }
     return load.node.availability == .active || allowsDraining ? nil : .draining
   }
 }

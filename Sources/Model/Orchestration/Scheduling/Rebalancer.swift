@@ -18,9 +18,14 @@ package enum Rebalancer {
   ) -> [Move] {
     let tasks = tasks.filter { $0.run == nil }
     var placed = tasks.filter(\.isPlaced).sorted { ($0.serviceName, $0.slot, $0.id) < ($1.serviceName, $1.slot, $1.id) }
-    let movable = movableServices(services.filter { singleReplicas || !$0.spec.isSingleContainer }, tasks)
-    var candidates = placed.indices.filter {
-      placed[$0].isMeantToRun && movable.contains(placed[$0].serviceID) && !placed[$0].isTiedToNode
+    let unsettled = tasks.filter { $0.isMeantToRun && !$0.status.isUp }.map(\.serviceID)
+    let allowed = movableServices(services.filter { singleReplicas || !$0.spec.isSingleContainer })
+    let movable = Set(allowed.map(\.id)).subtracting(unsettled)
+    let servicesByID = services.indexed(by: \.id)
+    var candidates = placed.indices.filter { index in
+      let task = placed[index]
+      return task.isMeantToRun && movable.contains(task.serviceID)
+        && !task.withoutDisposableVolumes(of: servicesByID[task.serviceID]?.spec).isTiedToNode
     }
     var moves: [Move] = []
     while moves.count < mostMoves {
@@ -38,19 +43,39 @@ package enum Rebalancer {
     return moves
   }
 
-  /// The services whose tasks may move: all tasks are up, no rollout, stop or deletion is under way, and no network
-  /// namespace is shared.
-  private static func movableServices(_ services: [ClusterService], _ tasks: [ClusterTask]) -> Set<ServiceID> {
-    let unsettled = Set(tasks.filter { $0.isMeantToRun && !$0.status.isUp }.map(\.serviceID))
+  /// The task that may move if all of the service's replicas are up, and share a node or a value of their first spread
+  /// preference; with that node or value in words. The task may read paths of its node.
+  package static func crowded(
+    _ service: ClusterService, tasks: [ClusterTask], among services: some Sequence<ClusterService>, nodes: NodeDirectory
+  ) -> (task: ClusterTask, place: String)? {
+    guard tasks.count > 1, tasks.count == service.spec.mode.replicas, let place = sharedPlace(of: tasks, nodes: nodes),
+      tasks.allSatisfy({ $0.status.isUp && $0.nodeID.map(nodes.isUp) == true }),
+      movableServices(Array(services)).contains(where: { $0.id == service.id })
+    else { return nil }
+    let movable = tasks.filter { !$0.withoutDisposableVolumes(of: service.spec).isTiedToNodeApartFromReadPaths }
+    return movable.max { $0.slot < $1.slot }.map { ($0, place) }
+  }
+
+  /// The smallest single point of failure of all these tasks: their node, or their value of the first spread
+  /// preference.
+  package static func sharedPlace(of tasks: [ClusterTask], nodes: NodeDirectory) -> String? {
+    let ids = Set(tasks.compactMap(\.nodeID))
+    if ids.count == 1 { return ids.first.map { "node \($0)" } }
+    guard let label = tasks.first?.spec.placement.spread.first?.dropFirst("node.labels.".count) else { return nil }
+    let values = Set(ids.map { nodes[$0]?.labels[String(label)] ?? "" })
+    return values.count == 1 ? values.first.map { "\(label) \($0.quoted)" } : nil
+  }
+
+  /// The services whose tasks may move: no rollout, stop or deletion is under way, and no network namespace is shared.
+  static func movableServices(_ services: [ClusterService]) -> [ClusterService] {
     let networkOwners = Set(services.map { $0.spec.task.networkOf.lowercased() })
-    let movable = services.filter { service in
+    return services.filter { service in
       let spec = service.spec
       guard !service.deleting, !service.isRolling, !service.control.isStopped else { return false }
       guard spec.task.networkOf.isEmpty, !networkOwners.contains(spec.name.lowercased()) else { return false }
       // Do not move a task that runs only once, because its replacement would repeat the work.
       return spec.task.followsCompose || spec.task.restart.condition != .none
     }
-    return Set(movable.map(\.id)).subtracting(unsettled)
   }
 }
 
@@ -61,10 +86,19 @@ extension ServiceSpec {
 extension ClusterTask {
   /// Whether the task must stay on its node: because of its data, because it uses the node's files or devices, or
   /// because clients reach it at that node's address.
-  fileprivate var isTiedToNode: Bool {
+  var isTiedToNode: Bool {
+    isTiedToNodeApartFromReadPaths || spec.container.mounts.contains { $0.kind == .bind && !isSpread(at: $0.target) }
+  }
+
+  /// The same for a caller that checks whether the next node has the paths that the task reads.
+  fileprivate var isTiedToNodeApartFromReadPaths: Bool {
     let container = spec.container
-    if slot < 1 || isPinned || !volumes.isEmpty || !status.anonymousVolumes.isEmpty { return true }
-    if container.mounts.contains(where: { $0.kind != .tmpfs }) { return true }
+    if slot < 1 || staysDuringDrain || !status.anonymousVolumes.isEmpty { return true }
+    // A small relative path is a read-only volume that any node gets. Other volumes pin the task.
+    let isOnlyRead = { (mount: Mount) in mount.readOnly && (mount.kind == .volume || mount.dataPath != nil) }
+    if container.mounts.contains(where: { $0.kind != .tmpfs && !isOnlyRead($0) && !isSpread(at: $0.target) }) {
+      return true
+    }
     return !container.devices.isEmpty || spec.network == .host || spec.ports.contains { !$0.isMesh }
   }
 }

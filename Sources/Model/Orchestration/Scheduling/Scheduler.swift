@@ -8,7 +8,8 @@ package import ClusterModel
 ///    group, then its task count on the node, then the node's total task count. The node id breaks ties. A node comes
 ///    last if tasks failed there recently, or if its manager would have to give up a port.
 ///
-/// A task that fits nowhere stays pending, with the reason in its status message.
+/// Room that a failover needs is held for it (`RoomClaim`). A task that fits nowhere stays pending, with the reason
+/// in its status message.
 package enum Scheduler {
   /// Identifies a slot whose old task was stopped by the rollout to `revision`.
   private struct Turn: Hashable {
@@ -19,31 +20,55 @@ package enum Scheduler {
 
   private enum Choice {
     case node(Int)
-    case wait(String)
+    case wait(String, LossCause = .data)
+  }
+
+  package struct Pass {
+    /// The tasks that were placed, or are pending for a new reason.
+    package var changed: [ClusterTask] = []
+    /// The volume records to store with each task.
+    package var volumes: [TaskID: [ClusterVolume]] = [:]
+    /// When to retry tasks whose image did not support a node's platform.
+    package var tryAgainAt: Timestamp?
+    /// What each pending task lacks.
+    package var causes: [TaskID: LossCause] = [:]
+    /// The tasks that were told to stop, to make way for a failover.
+    package var makingWay: [ClusterTask] = []
   }
 
   /// Makes one scheduling pass over all tasks of the cluster.
-  /// - Returns: the changed tasks (placed, or pending for a new reason), the volume records to store with each task,
-  ///   and when to retry tasks whose image did not support a node's platform.
   package static func placement(
     of tasks: some Sequence<ClusterTask>, nodes: some Sequence<ClusterNode>,
-    volumes: @autoclosure () -> VolumeBinder = VolumeBinder(), now: Timestamp
-  ) -> (changed: [ClusterTask], volumes: [TaskID: [ClusterVolume]], tryAgainAt: Timestamp?) {
+    volumes: @autoclosure () -> VolumeBinder = VolumeBinder(), claims: @autoclosure () -> [RoomClaim] = [],
+    spareImageNode: (ServiceID) -> NodeID? = { _ in nil }, now: Timestamp
+  ) -> Pass {
     var load = ClusterLoad(nodes: nodes)
     var pending: [ClusterTask] = []
     var taken: Set<Turn> = []
     var retired: [ServiceID: [Int: [ClusterTask]]] = [:]
+    // A task on a lost node is not retired until its replacement is up.
+    var placed: [ServiceID: [ClusterTask]] = [:]
     for task in tasks {
+      if task.isPlaced, spareImageNode(task.serviceID) != nil { placed[task.serviceID, default: []].append(task) }
       if task.supersededBy != 0 {
         taken.insert(Turn(service: task.serviceID, slot: task.slot, revision: task.supersededBy))
       }
       if task.retiredAt != nil { retired[task.serviceID, default: [:]][task.slot, default: []].append(task) }
       if task.status.state != .pending { load.add(task, now: now) } else if task.isMeantToRun { pending.append(task) }
     }
-    if pending.isEmpty { return ([], [:], nil) }
+    var pass = Pass()
+    if pending.isEmpty { return pass }
     var binder = volumes()
-    var changed: [ClusterTask] = []
-    var tryAgainAt: Timestamp?
+    for claim in claims() {
+      guard case .held(let makingWay) = claim.hold(in: &load), claim.isDue else { continue }
+      for var task in makingWay {
+        task.desiredState = .shutdown
+        task.retiredAt = now
+        // As in a rollout, its replacement is then placed before other pending tasks.
+        task.supersededBy = task.revision
+        pass.makingWay.append(task)
+      }
+    }
     // The replacement of a task that a rollout stopped is placed first. If another pending task took the freed
     // capacity, the rollout would stall, and its service would be a replica short.
     let successors = Set(
@@ -62,16 +87,22 @@ package enum Scheduler {
     for task in order {
       let earlier = retired[task.serviceID]?[task.slot] ?? []
       let ended = predecessorWithFiles(of: task, among: earlier)
-      let preferred = ended?.nodeID ?? nodeWithImage(of: task, after: earlier)
-      var next = place(task, preferring: task.run?.preferredNode ?? preferred, on: &load, &binder, now: now)
+      let former = placed[task.serviceID]?.filter { $0.slot == task.slot }.min(by: ServicePlanner.isNewer)?.nodeID
+      let spare = spareImageNode(task.serviceID).flatMap { takesOver($0, from: former, for: task, load) ? $0 : nil }
+      let preferred = spare ?? ended?.nodeID ?? nodeWithImage(of: task, after: earlier)
+      var next = task
+      pass.causes[task.id] = place(
+        &next, preferring: task.run?.preferredNode ?? preferred,
+        avoiding: task.predecessorThatFailed(among: earlier)?.nodeID, on: &load, &binder, now: now)
       if let ended, next.isPlaced, next.nodeID == ended.nodeID { next.inheritsFilesOf = ended.filesID }
-      if next != task { changed.append(next) }
+      if next != task { pass.changed.append(next) }
       if next.status.state == .pending, let since = load.mismatches(of: task).values.min() {
         let due = since + ClusterLoad.failureMemory
-        tryAgainAt = min(tryAgainAt ?? due, due)
+        pass.tryAgainAt = min(pass.tryAgainAt ?? due, due)
       }
     }
-    return (changed, binder.changed, tryAgainAt)
+    pass.volumes = binder.changed
+    return pass
   }
 
   /// The nodes on which the service's next task could be placed now, ignoring its data. The best node comes first.
@@ -104,20 +135,38 @@ package enum Scheduler {
     return last.spec.container.image == task.spec.container.image ? nil : last.nodeID
   }
 
+  /// Whether the slot has lost its node, and would be the service's first on the node with the spare image.
+  private static func takesOver(_ spare: NodeID, from former: NodeID?, for task: ClusterTask, _ load: ClusterLoad)
+    -> Bool
+  {
+    guard let former, let position = load.position(of: spare),
+      load.nodes[position].tasksByService[task.serviceID, default: 0] == 0
+    else { return false }
+    guard let old = load.position(of: former).map({ load.nodes[$0] }) else { return true }
+    return AvailabilityFilter().check(old) != nil || old.node.isRebooting
+  }
+
+  /// - Returns: what the task lacks, if it stays pending.
   private static func place(
-    _ task: ClusterTask, preferring node: NodeID?, on load: inout ClusterLoad, _ binder: inout VolumeBinder,
+    _ task: inout ClusterTask, preferring node: NodeID?, avoiding failed: NodeID?, on load: inout ClusterLoad,
+    _ binder: inout VolumeBinder,
     now: Timestamp
-  ) -> ClusterTask {
-    var task = task
+  ) -> LossCause? {
     var demand = binder.dataGuard.demand(of: task)
     if task.slot > 0, demand.preferred == nil, demand.followers.isEmpty { demand.preferred = node }
+    if let failed {
+      demand.avoided.insert(failed)
+      if demand.preferred == failed { demand.preferred = nil }
+    }
     task.dataFindings = demand.choices
     switch choose(for: task, demand, load) {
-    case .wait(let reason): task.status.message = reason
+    case .wait(let reason, let cause):
+      task.status.message = reason
+      return cause
     case .node(let position):
       if let reason = binder.bind(&task, to: load.nodes[position].node, now: now) {
         task.status.message = reason
-        break
+        return .data
       }
       task.nodeID = load.nodes[position].node.id
       if task.spec.container.hostname.contains("{") {
@@ -127,8 +176,8 @@ package enum Scheduler {
       task.status = TaskStatus(state: .assigned, since: now)
       binder.dataGuard.notePin(of: task)
       load.place(task, at: position)
+      return nil
     }
-    return task
   }
 
   private static func choose(for task: ClusterTask, _ demand: DataGuard.Demand, _ load: ClusterLoad) -> Choice {
@@ -154,14 +203,14 @@ package enum Scheduler {
       let unfit = ([AvailabilityFilter(allowsDraining: true)] + filters).lazy.compactMap {
         $0.check(load.nodes[position])
       }.first
-      if let unfit, case .constraint = unfit { return .wait("\(reason): \(unfit.text)\(choice)") }
-      return unfit.map { .wait("\(reason): \($0.text)") } ?? .node(position)
+      if let unfit, case .constraint = unfit { return .wait("\(reason): \(unfit.text)\(choice)", .constraint) }
+      return unfit.map { .wait("\(reason): \($0.text)", $0.cause ?? .data) } ?? .node(position)
     case .anywhere:
-      let filters = [AvailabilityFilter()] + filters
+      let filters = [AvailabilityFilter()] + filters + [HeldRoomFilter(task: task)]
       if let (nodes, path) = demand.candidates {
         let choice = best(of: nodes.compactMap(load.position), for: task, filters, load)
-        guard case .wait(let reason) = choice else { return choice }
-        return .wait("\(path) is on nodes \(nodes.map(\.rawValue).joined(separator: ", ")): \(reason)")
+        guard case .wait(let reason, let cause) = choice else { return choice }
+        return .wait("\(path) is on nodes \(nodes.map(\.rawValue).joined(separator: ", ")): \(reason)", cause)
       }
       // A global service's task has its node already.
       let all = task.nodeID.map { load.position(of: $0).map { [$0] } ?? [] } ?? Array(load.nodes.indices)
@@ -199,7 +248,7 @@ package enum Scheduler {
         best = (position, preference)
       }
     }
-    return best.map { .node($0.position) } ?? .wait(Unfit.explain(reasons))
+    return best.map { .node($0.position) } ?? .wait(Unfit.explain(reasons), Unfit.cause(of: reasons))
   }
 
   static func filters(for task: ClusterTask, _ load: ClusterLoad) -> [any PlacementFilter] {

@@ -12,6 +12,7 @@ enum Unfit: Hashable {
   case memory(need: Int64, free: Int64)
   case cpus(need: Int64, free: Int64)
   case port(PublishedPort, holder: String)
+  case held(for: String, LossCause)
   case maxPerNode(Int)
   case taskLimit
   case platform(image: String, String)
@@ -50,6 +51,7 @@ enum Unfit: Hashable {
     case .memory(let need, let free): "not enough memory (need \(ByteCount.text(need)), \(ByteCount.text(free)) free)"
     case .cpus(let need, let free): "not enough CPU (need \(CPUCount.text(need)), \(CPUCount.text(free)) free)"
     case .port(let port, let holder): "host port \(port.displayText) is taken by \(holder)"
+    case .held(let service, let cause): "its \(cause == .port ? "port" : "room") is held for the failover of \(service)"
     case .device(let name) where name.hasPrefix(CDIName.gpuPrefix):
       "no device \(name) (on a node with that GPU, run 'nvidia-ctk cdi generate --output=/etc/cdi/nvidia.yaml')"
     case .device(let name): "no device \(name) (see 'warren node inspect')"
@@ -59,6 +61,24 @@ enum Unfit: Hashable {
     case .outdated(let nodes, let level):
       "version too old for \(level.features) (upgrade \(nodes.sorted().prefix(10).map(\.rawValue).joined(separator: ", ")))"
     }
+  }
+
+  /// The kind of thing that the node lacks. Nil if it takes no task at all.
+  var cause: LossCause? {
+    switch self {
+    case .notWorker, .down, .runtime, .draining, .awaited: nil
+    case .memory, .cpus, .taskLimit: .room
+    case .port: .port
+    case .held(_, let cause): cause
+    case .platform: .image
+    case .constraint, .badConstraint, .maxPerNode, .outdated, .device, .outsideNetwork, .withoutNetworkOwner:
+      .constraint
+    }
+  }
+
+  /// What keeps a task off the node that came closest to taking it.
+  static func cause(of reasons: [Unfit]) -> LossCause {
+    [.port, .room, .image, .constraint].first(where: reasons.compactMap(\.cause).contains) ?? .room
   }
 
   private var free: Int64 {

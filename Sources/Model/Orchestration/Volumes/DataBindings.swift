@@ -59,6 +59,7 @@ package struct DataBindings: Sendable {
     if let root = paths.relativeRoot(of: path, in: slot.task), let key = root.ownKey {
       return Entry(key: key, record: root)
     }
+    if paths.spreadRecord(of: path, for: slot.service) != nil { return nil }
     for key in slot.keys(of: path) where slot.number > 0 {
       guard let record = self[key], let node = record.nodeID else { continue }
       // If services of one stack are constrained to different nodes, each gets its own directory.
@@ -87,19 +88,22 @@ package struct DataBindings: Sendable {
   }
 
   /// The host paths that keep the slot on their node, even if that node is lost. An absolute path that the mount does
-  /// not create is assumed to exist on every node, so such a path counts only for a one-off command.
+  /// not create is assumed to exist on every node, so such a path counts only for a one-off command, or if it is on
+  /// a shared file system: the slot then follows the record when that moves.
   package func anchors(of slot: DataSlot) -> [ClusterVolume] {
     slot.task.container.mounts.compactMap { mount in
       guard let path = mount.dataPath else { return nil }
       let root = paths.relativeRoot(of: path, in: slot.task)
-      guard mount.createsSource || slot.isOneOff || root != nil else { return nil }
       let found = records(of: mount, for: slot)
+      guard mount.createsSource || slot.isOneOff || root != nil || found.first?.shared != nil else { return nil }
       guard let first = found.first else { return root }
+      if first.isSpread(for: slot.service) { return nil }
       return found.allSatisfy { $0.nodeID == first.nodeID } ? first : nil
     }
   }
 
   private func records(ofPath path: String, for slot: DataSlot) -> [ClusterVolume] {
+    if let spread = paths.spreadRecord(of: path, for: slot.service) { return [spread] }
     guard slot.number > 0, slot.task.writtenPaths.contains(path) else {
       let node = paths.relativeRoot(of: path, in: slot.task)?.nodeID
       return paths[path].filter { $0.hasUser(slot.service) && (node == nil || $0.nodeID == node) }

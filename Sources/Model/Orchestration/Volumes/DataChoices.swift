@@ -80,6 +80,11 @@ package enum DataChoices {
   private static func givingUp(_ record: ClusterVolume, for slot: DataSlot, in bindings: DataBindings) -> Finding {
     let outer = bindings.paths.outermost(record)
     let start = "to start without \(record.placeText)"
+    if record.shared != nil, record.hold == nil {
+      let command = record.standby == nil ? "release" : "failover"
+      return record.choice(
+        .release, "if that node is really off, start them elsewhere: warren volume \(command) \(record.argument)")
+    }
     if outer.standby != nil, record.hold == nil {
       let failover = "to use its standby: warren volume failover \(outer.argument)"
       let removal = "warren volume update \(outer.argument) --no-standby --force"

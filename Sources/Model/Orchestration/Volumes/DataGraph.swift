@@ -20,6 +20,8 @@ package struct DataGraph {
     package let uses: [Use]
 
     package var displayName: String { "\(service.spec.name).\(slot)" }
+    /// The uses for which the slot has to be on the record's node.
+    package var localUses: [Use] { uses.filter { !$0.record.isSpread(for: service.spec.name) } }
   }
 
   /// The result of a query: records and slots that belong together. Both lists are sorted by name.
@@ -71,7 +73,7 @@ package struct DataGraph {
   package func sameNode(as start: [ClusterVolume] = [], slot: (service: ServiceID, number: Int)? = nil) -> Group {
     let own = users.indices.filter { users[$0].service.id == slot?.service && users[$0].slot == slot?.number }
     return closure(of: start, users: own, along: [.writes, .reads, .contains, .sharesNetwork]) { record in
-      record.nodeID == nil || record.hold == .lost || record.backupMethod != .off
+      record.nodeID == nil || record.hold == .lost || record.shared != nil || record.backupMethod != .off
         || ![.absolutePath, .mount].contains(outermost(record).kind)
     }
   }
@@ -89,7 +91,7 @@ package struct DataGraph {
   package func dataInNetwork(of task: ClusterTask) -> ClusterVolume? {
     let own = users.indices.filter { users[$0].service.id == task.serviceID && users[$0].slot == task.slot }
     let group = closure(of: [], users: own, along: [.sharesNetwork]) { _ in false }
-    let uses = group.users.filter { $0.service.id != task.serviceID }.flatMap(\.uses)
+    let uses = group.users.filter { $0.service.id != task.serviceID }.flatMap(\.localUses)
     return uses.first { $0.record.nodeID != nil && (task.nodeID == nil || $0.record.nodeID == task.nodeID) }?.record
   }
 
@@ -133,8 +135,10 @@ package struct DataGraph {
 
   private mutating func addUsers(of service: ClusterService, isNetworkOwner: Bool) {
     let task = service.spec.task
+    // A cache belongs with no other data. One that still has a standby stays in the graph until that standby has ended.
     let anonymous = bindings.anonymousVolumes(ofService: service.spec.name).filter {
       $0.owner.map { $0.isCurrent && !task.container.covers($0.target) } == true
+        && (!service.spec.isDisposable || $0.standby != nil)
     }
     let hasMounts = !anonymous.isEmpty || !task.container.mounts.isEmpty || !service.previousVolumes.isEmpty
     guard hasMounts || isNetworkOwner || !task.networkOf.isEmpty else { return }
@@ -164,7 +168,7 @@ package struct DataGraph {
   }
 
   private mutating func addUser(_ service: ClusterService, slot: Int, uses: [Use], linking linked: [Use]) {
-    for use in linked where !use.record.options.isShared {
+    for use in linked where !use.record.isSpread(for: service.spec.name) {
       let isStored = records[use.record.id] != nil
       let data: Vertex = isStored ? .record(use.record.id) : .newVolume(use.record.name.lowercased())
       link(.user(users.count), use.writes ? .writes : .reads, data)
@@ -203,7 +207,11 @@ package struct DataGraph {
   }
 
   private mutating func linkRecords(_ all: [ClusterVolume], services deployed: [ClusterService]) {
-    let current = all.filter { !$0.isRetired && !$0.options.isShared }
+    let local = Set(users.flatMap(\.localUses).map(\.record.id))
+    let current = all.filter { record in
+      let isOnlySpread = record.shared?.spreadUsers.isEmpty == false && !local.contains(record.id)
+      return !record.isRetired && !isOnlySpread && (record.shared != nil || !record.options.isShared)
+    }
     for directories in Dictionary(grouping: current.filter { $0.hostPath != nil }, by: \.nodeID).values {
       for outer in directories where outer.nodeID != nil {
         for inner in directories where inner.isInside(outer) { link(.record(outer.id), .contains, .record(inner.id)) }
@@ -213,7 +221,7 @@ package struct DataGraph {
     let stacks = Set(deployed.compactMap(\.spec.stack))
     for record in current where record.hasData {
       let readers = isWritten(record) ? nil : services(using: [record]).map(\.spec.name)
-      for user in record.lastUsers {
+      for user in record.lastUsers where !record.isSpread(for: user.service) {
         let former = Vertex.formerUser(user.service, record.nodeID)
         if readers?.contains(user.service) == false {
           link(former, .writes, .record(record.id))

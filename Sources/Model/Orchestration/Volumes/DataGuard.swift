@@ -109,21 +109,29 @@ struct DataGuard {
     let named = names.compactMap(volume)
     let earlier = anonymousVolumes(of: task)
     var demand = Demand(preferred: earlier.first?.nodeID, obstacle: (named + earlier).lazy.compactMap(Self.lock).first)
+    // A rebalance would move nothing if the new task went back to its cache.
+    if let service = service(task.serviceID), service.spec.isDisposable, service.isRolling,
+      service.rollout?.isRebalance == true
+    {
+      demand.preferred = nil
+    }
     let hasVolumes =
       !earlier.isEmpty || task.spec.container.mounts.contains { $0.kind == .volume || $0.dataPath != nil }
     if isVerifying, hasVolumes || !plainImages.contains(task.spec.container.image) {
       demand.obstacle = "the cluster was restored, and the nodes are being asked where its volumes are"
     }
     let current = earlier.filter { $0.owner.map { $0.isCurrent && !task.spec.container.covers($0.target) } == true }
-    demand.records = named + current.filter { $0.standby != nil || Self.lock($0) != nil }
+    let local = named.filter { !$0.isSpread(for: slot.service) }
+    demand.records = local + current.filter { $0.standby != nil || Self.lock($0) != nil }
     guard task.slot > 0 else { return demand }
     if task.slot == 1, !task.isOneOff { demand.preferred = demand.preferred ?? service(task.serviceID)?.portNode }
     let data = data(of: slot)
     demand.home = data.homeOfVolumes
     demand.records += data.anonymous + data.pinned.filter(\.isPath)
     addPaths(of: task, in: slot, to: &demand)
+    addSharedStorage(of: slot, to: &demand)
     var sharers: [SlotData] = []
-    if demand.home == .anywhere, named.count(where: \.options.isShared) < names.count {
+    if demand.home == .anywhere, named.count - local.count < names.count {
       sharers = followGroup(of: task, &demand).map(self.data)
     }
     demand.follow(sharers.flatMap(\.anonymous).first)
@@ -136,12 +144,24 @@ struct DataGuard {
     if demand.home == .anywhere, let service = service(task.serviceID), service.revision != task.revision {
       demand.preferred = self.data(of: DataSlot(service, task.slot)).home.node ?? demand.preferred
     }
-    let declared = service(task.serviceID)?.spec.standbys ?? [:]
-    let standbys = named.compactMap(\.standby) + Array(declared.values)
+    var standbys = named.compactMap(\.standby) + declaredStandbys(of: task.serviceID, task.spec)
+    // The data of the services that share the task's network will be on its node too.
+    for user in sharesNetwork(task) ? graph.sameNode(slot: (task.serviceID, task.slot)).users : [] {
+      standbys += user.service.volumeNames(ofSlot: user.slot).compactMap { volume(named: $0)?.standby }
+      standbys += declaredStandbys(of: user.service.id, user.service.spec.task)
+    }
     demand.avoided = Set(standbys.compactMap(\.node))
     if !standbys.isEmpty { demand.avoided.formUnion(nodesWithoutStandbys) }
     if standbys.contains(where: { $0.failover == .auto }) { demand.avoided.formUnion(vitalManagers) }
     return demand
+  }
+
+  /// The policies in the spec of the task's service. A default counts only if the task writes to a volume, so that
+  /// services without data still use all nodes.
+  private func declaredStandbys(of id: ServiceID, _ task: TaskSpec) -> [StandbyPolicy] {
+    guard let spec = service(id)?.spec else { return [] }
+    let written = task.container.mounts.filter { $0.kind == .volume && !$0.readOnly }
+    return Array(spec.standbys.values) + written.compactMap { spec.defaultStandby(at: $0.target) }
   }
 
   /// Adds the requirements of the task's bind mounts to `demand`: which nodes have the paths, and any locks on them.
@@ -149,6 +169,7 @@ struct DataGuard {
     for mount in task.spec.container.mounts {
       guard let path = mount.dataPath else { continue }
       var records = paths(of: mount, for: task, in: slot)
+      if records.first?.isSpread(for: slot.service) == true { continue }
       if records.isEmpty, let root = bindings.paths.relativeRoot(of: path, in: task.spec) { records = [root] }
       guard let first = records.first else {
         if !mount.readOnly { demand.preferred = nodeOfStack(around: path, for: slot) ?? demand.preferred }
@@ -165,6 +186,26 @@ struct DataGuard {
         let nodes = records.compactMap(\.nodeID).filter { demand.candidates?.nodes.contains($0) ?? true }
         demand.candidates = (nodes, first.path)
       }
+    }
+  }
+
+  private func addSharedStorage(of slot: DataSlot, to demand: inout Demand) {
+    for record in slot.task.container.mounts.flatMap({ bindings.records(of: $0, for: slot) }) {
+      guard let shared = record.shared else { continue }
+      let name = record.hostPath ?? "volume \(record.name)"
+      if !record.isSpread(for: slot.service) {
+        if shared.isMoving {
+          demand.obstacle = demand.obstacle ?? "the writers of \(name) are moving; the old ones stop first"
+        }
+        continue
+      }
+      demand.obstacle = demand.obstacle ?? Self.lock(record)
+      guard !shared.mounts.isEmpty else { continue }
+      let nodes = shared.mounts.keys.filter {
+        shared.isUsable(on: $0) && demand.candidates?.nodes.contains($0) != false
+      }
+      demand.candidates = (nodes.sorted(), name)
+      if nodes.isEmpty { demand.obstacle = demand.obstacle ?? "no node has the file system of \(name) mounted" }
     }
   }
 
@@ -201,7 +242,9 @@ struct DataGuard {
     let group = graph.sameNode(slot: (task.serviceID, task.slot))
     // Volumes are looked up by name, because an earlier task of this pass may have created or placed one.
     let names = group.users.flatMap { $0.service.volumeNames(ofSlot: $0.slot) }
-    let tied = (names + group.records.map(\.name)).compactMap(volume)
+    let tied = (names + group.records.map(\.name)).compactMap(volume).filter { volume in
+      group.users.contains { !volume.isSpread(for: $0.service.spec.name) }
+    }
     let anchors = group.users.flatMap { bindings.anchors(of: DataSlot($0.service, $0.slot)) }
     let pinned = group.users.filter(\.service.spec.task.pinsSlots)
     let pin = anchors.isEmpty ? pinned.compactMap { $0.service.pins[$0.slot] }.first : nil

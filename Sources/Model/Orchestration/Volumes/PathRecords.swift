@@ -20,6 +20,17 @@ package struct PathRecords: Sendable {
     self[path].first { $0.nodeID == node && $0.kind != .superseded }
   }
 
+  /// The record of a shared path that the service uses from any node.
+  package func spreadRecord(of path: String, for service: String) -> ClusterVolume? {
+    byPath[path]?.first { $0.isSpread(for: service) }
+  }
+
+  /// The mount point above `path` on which the node is known to lack its shared file system now.
+  package func bareMountPoint(above path: String, on node: NodeID) -> String? {
+    let missing = byPath.values.joined().compactMap(\.shared).filter { $0.unavailable.contains(node) }
+    return missing.compactMap { $0.mounts[node] }.filter { !$0.isLocal }.map(\.point).filter(path.isWithin).min()
+  }
+
   /// The innermost relative Compose path that contains the host path `path`, on the node that `task` is constrained to.
   package func relativeRoot(of path: String, in task: TaskSpec) -> ClusterVolume? {
     guard task.placement.constraints.contains(where: { $0.hasPrefix(Placement.nodeConstraint) }) else { return nil }

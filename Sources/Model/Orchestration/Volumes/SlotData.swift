@@ -6,6 +6,7 @@ package import ClusterModel
 /// 1. These always keep the slot on their node: named volumes, relative paths, paths that a mount creates, data with a
 ///    standby, and an explicit pin.
 /// 2. An anonymous volume does so while its node is ready or rebooting, and the user's constraints allow that node.
+///    A disposable one never does.
 /// 3. A path that is assumed to exist on every node does so only if the slot has no other data. No command can move
 ///    such a path, so it must not prevent moving the slot's volumes.
 package struct SlotData {
@@ -28,7 +29,9 @@ package struct SlotData {
     let own = bindings.anonymousVolumes(of: slot).filter {
       $0.owner.map { $0.isCurrent && !task.container.covers($0.target) } == true
     }
-    let named = task.namedVolumes.flatMap { bindings.records(of: $0, for: slot) }.filter { !$0.isPath }
+    let named = task.namedVolumes.flatMap { bindings.records(of: $0, for: slot) }.filter {
+      !$0.isPath && !$0.isSpread(for: slot.service)
+    }
     pinned = named + own.filter { $0.standby != nil } + anchors
     // Ignore the stored pin if a host path already fixes the node, unless the user set `pin` explicitly.
     if task.pin || task.pinsSlots && anchors.isEmpty { self.pin = pin }
@@ -38,13 +41,16 @@ package struct SlotData {
     var template = service ?? ClusterService(id: slot.serviceID, spec: ServiceSpec(name: slot.service, task: task))
     template.spec.task = task
     anonymous = own.filter { volume in
+      if template.spec.isDisposable { return false }
       guard volume.standby == nil, let target = volume.owner?.target, bindings.holds(slot, beside: volume) else {
         return false
       }
       return template.mayMount(anonymousVolume: target, after: tasks())
     }
     let expected = task.writableBinds.filter { !$0.createsSource }.flatMap { bindings.records(of: $0, for: slot) }
-    expectedPaths = expected.filter { $0.hasData && $0.hasUser(slot.service) && bindings.holds(slot, beside: $0) }
+    expectedPaths = expected.filter {
+      $0.shared == nil && $0.hasData && $0.hasUser(slot.service) && bindings.holds(slot, beside: $0)
+    }
   }
 
   package var home: VolumeHome {

@@ -47,6 +47,9 @@ package struct VolumeBinder {
   /// - Returns: why the task cannot be placed on the node after all, or nil on success.
   mutating func bind(_ task: inout ClusterTask, to node: ClusterNode, now: Timestamp) -> String? {
     if let lock = lockOnPaths(of: task, on: node.id) { return lock }
+    if let point = task.spec.createdPaths.compactMap({ bindings.paths.bareMountPoint(above: $0, on: node.id) }).min() {
+      return "node \(node.id) does not have the file system of \(point) mounted"
+    }
     let slot = dataGuard.slot(of: task)
     var bound: [Bound] = []
     for mount in task.spec.namedVolumes {
@@ -57,10 +60,13 @@ package struct VolumeBinder {
       }
       var volume = bound.first { $0.volume.name == name }?.volume ?? volume(named: name, for: task)
       if let lock = DataGuard.lock(volume) { return lock }
-      if let other = volume.nodeID, other != node.id { return "volume \(volume.name) is on node \(other)" }
-      if !volume.options.isShared { volume.nodeID = node.id }
-      if !task.isOneOff, !volume.options.isShared { volume.isOfGlobalService = task.slot == 0 }
-      let pins = slot.volumeName(of: mount) != nil && !volume.options.isShared
+      let isLocal = !volume.isSpread(for: task.serviceName)
+      if isLocal {
+        if let other = volume.nodeID, other != node.id { return "volume \(volume.name) is on node \(other)" }
+        volume.nodeID = node.id
+        if !task.isOneOff { volume.isOfGlobalService = task.slot == 0 }
+      }
+      let pins = slot.volumeName(of: mount) != nil && isLocal
       bound.append(Bound(volume: volume, target: mount.target, pins: pins, key: volume.ownKey))
     }
     var placed = task
@@ -76,6 +82,9 @@ package struct VolumeBinder {
     }
     bound += bindAnonymousVolumes(of: &placed)
     if recordsPaths { bound += bindPaths(of: &placed, in: slot, on: node.id) }
+    if let record = bound.map(\.volume).first(where: { $0.shared?.isUsable(on: node.id) == false }) {
+      return "node \(node.id) does not have the file system of \(record.hostPath ?? record.name) mounted"
+    }
     if bound.isEmpty, placed.spec.writableBinds.isEmpty {
       task.volumeNote = placed.volumeNote
       task.dataFindings = placed.dataFindings
@@ -90,7 +99,8 @@ package struct VolumeBinder {
       return message
     }
     for item in bound {
-      let binding = use(item, for: task.id, in: slot, now: now)
+      var binding = use(item, for: task.id, in: slot, now: now)
+      binding.followSharing(of: item.volume, service: task.serviceName, node: node.id)
       if binding.path.isEmpty { placed.volumes.append(binding) } else { placed.paths.append(binding) }
     }
     task = placed
@@ -161,7 +171,7 @@ package struct VolumeBinder {
         let key = DataKey.anonymous(owner, on: task.nodeID)
         bound.append(
           Bound(volume: volume, target: owner.target, pins: volume.standby != nil, key: key, isAnonymous: true))
-      } else if owner.isCurrent {
+      } else if owner.isCurrent, dataGuard.service(task.serviceID)?.spec.isDisposable != true {
         left = left ?? volume
         task.dataFindings.append(volume.finding(.dataLeftBehind, "\(volume.placeText) is left behind"))
       }
@@ -179,6 +189,10 @@ package struct VolumeBinder {
     for mount in task.spec.container.mounts {
       guard let path = mount.dataPath else { continue }
       let known = dataGuard.paths(of: mount, for: task, in: slot)
+      if let spread = known.first, spread.isSpread(for: task.serviceName) {
+        bound.append(Bound(volume: spread, target: mount.target, pins: false))
+        continue
+      }
       let local = known.first { $0.nodeID == node }
       // A path that only a one-off command mounts does not count as the service's data.
       let isExtra = task.isOneOff && dataGuard.service(task.serviceID)?.spec.task.writtenPaths.contains(path) != true
@@ -216,7 +230,7 @@ package struct VolumeBinder {
   private func volumeName(for mount: Mount, of task: ClusterTask, on node: ClusterNode) -> String {
     let name = TaskTemplate(task, on: node).expand(mount.source)
     let own = "\(name)@\(node.id)"
-    guard task.slot == 0 else { return name }
+    guard task.slot == 0, dataGuard.volume(named: name)?.shared == nil else { return name }
     return dataGuard.volume(named: own) == nil && [nil, node.id].contains(dataGuard.volume(named: name)?.nodeID)
       ? name : own
   }
@@ -225,7 +239,9 @@ package struct VolumeBinder {
   /// also blocks the paths above and below that directory.
   private func lockOnPaths(of task: ClusterTask, on node: NodeID) -> String? {
     for path in task.spec.container.mounts.compactMap(\.dataPath) {
-      let record = lockedPaths.first { $0.nodeID == node && $0.hostPath?.overlaps(path: path) == true }
+      let record = lockedPaths.first {
+        ($0.nodeID == node || $0.shared?.mounts[node] != nil) && $0.hostPath?.overlaps(path: path) == true
+      }
       if let record { return DataGuard.lock(record) }
     }
     return nil

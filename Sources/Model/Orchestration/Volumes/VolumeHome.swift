@@ -14,6 +14,7 @@ package enum VolumeHome: Equatable {
   package init(volumes: [ClusterVolume], pin: NodeID?) {
     var holds = volumes.compactMap { volume in
       volume.nodeID.map { node in
+        if volume.shared != nil { return (node: node, reason: "the writers of \(volume.name) are on node \(node)") }
         let reason = volume.isPath ? "it is pinned to node \(node), which has \(volume.path)" : nil
         return (node: node, reason: reason ?? "volume \(volume.name) is on node \(node)")
       }

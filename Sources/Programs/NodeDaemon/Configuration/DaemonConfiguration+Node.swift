@@ -20,6 +20,8 @@ extension DaemonConfiguration {
       warrenVersion: WarrenVersion.current, kernel: Self.text(&system.release))
     description.bootID = BootID.current().rawValue
     description.outage = outage
+    description.startedAt = start.startedAt
+    description.absentSince = start.absentSince
     description.underlay = stored?.description.underlay
     if runsContainers { description.ownPorts = stored?.description.ownPorts ?? [] }
     if runsContainers { description.devices = stored?.description.devices }

@@ -47,6 +47,8 @@ struct DaemonConfiguration: Sendable {
   let keepsUsageHistory: Bool
   /// Read before the recorder starts, because that overwrites the evidence.
   let outage: Duration?
+  /// Read before the mark is renewed.
+  let start: (startedAt: Timestamp, absentSince: Timestamp?)
 
   var directory: DataDirectory { DataDirectory(dataDirectory) }
   var security: SecurityDirectory { directory.security }
@@ -81,6 +83,7 @@ struct DaemonConfiguration: Sendable {
     logDriver = settings.logDriver ?? .local
     keepsUsageHistory = settings.keepsUsageHistory ?? true
     outage = keepsUsageHistory ? UsageRecorder.outage(in: "\(dataDirectory)/usage", now: .now) : nil
+    start = AliveMark(in: dataDirectory).start(now: .now)
     socket = settings.socket ?? DaemonSocket.defaultPath
     guard socket.hasPrefix("/") else {
       throw WarrenError(.invalidArgument, "--socket \(socket) must be an absolute path")

@@ -34,7 +34,7 @@ struct DataDirectory: Sendable {
     "settings.json", "managers.json", "superseded", "drained", "departed", "raft", "security", "worker.sqlite",
     "worker.lock", "containerd",
     "network", "logs", "tasks", "volumes", "paths", "backup-cache", "leases", "takeovers", "events", "usage",
-    "lost+found",
+    "alive", "returned-leases", "lost+found",
   ]
 
   /// The names of the directory's entries, sorted.

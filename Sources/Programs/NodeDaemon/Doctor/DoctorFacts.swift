@@ -42,6 +42,8 @@ struct DoctorFacts: Sendable, Equatable {
     /// The number of free inodes; nil if the file system does not count them.
     var freeFiles: Int64?
     var isReadOnly = false
+    /// Whether a daemon runs, but has long failed to renew its `AliveMark`.
+    var isStalled = false
   }
 
   struct Clock: Sendable, Equatable {

@@ -3,6 +3,7 @@ import ClusterModel
 import Containerd
 import Foundation
 import HostNetwork
+import Worker
 
 extension DoctorProbe {
   static func text(_ path: String) -> String { KernelFile.text(path) }
@@ -24,7 +25,17 @@ extension DoctorProbe {
     return .init(
       path: path, freeBytes: Int64(clamping: UInt64(status.f_bavail) * UInt64(status.f_frsize)),
       freeFiles: status.f_files == 0 ? nil : Int64(clamping: UInt64(status.f_favail)),
-      isReadOnly: status.f_flag & UInt(ST_RDONLY) != 0)
+      isReadOnly: status.f_flag & UInt(ST_RDONLY) != 0,
+      isStalled: AliveMark(in: dataDirectory).isOverdue(now: .now) && hasDaemon)
+  }
+
+  /// Whether a process holds a lock of the data directory. Taking that lock would hang on a stalled disk.
+  private var hasDaemon: Bool {
+    let locks = (try? String(contentsOfFile: "/proc/locks", encoding: .utf8)) ?? ""
+    return ["raft.lock", "worker.lock"].contains { name in
+      var file = stat()
+      return stat("\(dataDirectory)/\(name)", &file) == 0 && locks.contains(":\(file.st_ino) ")
+    }
   }
 
   static func clock() -> DoctorFacts.Clock {

@@ -37,6 +37,10 @@ extension DoctorRules {
         "disk", "the data directory's file system cannot be read", fix: "check the path given with --data-dir")
     }
     let free = "\(ByteCount.text(disk.freeBytes)) free at \(disk.path)"
+    if disk.isStalled {
+      return .failure(
+        "disk", "\(disk.path) finishes no write", fix: "see 'dmesg', and check the disk or its storage server")
+    }
     if disk.isReadOnly {
       return .failure("disk", "\(disk.path) is read-only", fix: "mount it writable, or choose another with --data-dir")
     }

@@ -167,12 +167,13 @@ struct ManagerRole: NodeRole {
       activity: control.duties.activity)
     api.portProbing = .init(tls: ManagerTLS(credentials, now: { .now })) { await prober.unreached(of: $0) }
     api.conditionReader = control.duties.conditionReader
+    api.forecaster = control.duties.forecaster
     api.alertSender = control.duties.alertSender
     api.eventLog = control.events
     api.dashboard = network == nil ? nil : dashboard
     api.isDiskFull = { [directory = membership.storage.location.directory] in Allocation.isFull(at: directory) }
     control.duties.attach(to: api.copier)
-    control.duties.attach(images: { [api] in try await api.provideImage(of: $0, on: $1) })
+    control.duties.attach(images: api)
     control.duties.attach(workers: { [api] in try? api.operations(on: $0, for: "") })
     let backups = BackupContext(
       store: store, nodes: api.copier, sealer: SecretSealer(keys: membership.sealingKeys), node: configuration.nodeID,

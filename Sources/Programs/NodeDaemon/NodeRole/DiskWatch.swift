@@ -21,12 +21,14 @@ struct DiskWatch {
 
   private let dataDirectory: String
   private let worker: WorkerOperations?
+  private let probe: DiskProbe
   private var basis: Basis?
   private var measuredAt = ContinuousClock.now
   private var largest: [DiskItem] = []
   private var reported: [DiskFault] = []
 
-  init(dataDirectory: String, worker: WorkerOperations?) {
+  init(dataDirectory: String, worker: WorkerOperations?, probe: DiskProbe) {
+    self.probe = probe
     self.dataDirectory = dataDirectory
     self.worker = worker
   }
@@ -35,6 +37,7 @@ struct DiskWatch {
   /// - Parameter services: the services that have tasks on this node.
   mutating func check(_ faults: inout NodeFaults, services: Set<String>) async {
     let (disks, silent) = if let worker { await worker.disks() } else { await WatchedDisk.find(own: [dataDirectory]) }
+    probe.watch(disks)
     reported = disks.compactMap {
       $0.fault(daysUntilFull: worker?.recorder?.daysUntilFull(of: $0) ?? 0, now: .now)?.continuing(reported)
     }

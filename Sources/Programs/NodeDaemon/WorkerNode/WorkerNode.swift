@@ -23,6 +23,7 @@ struct WorkerNode: Service {
   let session: NetworkSession
   let client: ContainerdClient
   let firewall: NodeFirewall
+  let diskProbe: DiskProbe
   private let resolver: ResolverSupervisor
   private let recorder: UsageRecorder
   private let containerd: ContainerdDaemon
@@ -112,17 +113,22 @@ struct WorkerNode: Service {
       copies: copies, journal: journal, cacheDirectory: "\(data)/backup-cache", now: { .now },
       report: { try await session.report(nodeID, backups: $0) }, logger: logger)
     let peers = PeerChannel(node: nodeID, logger: logger)
-    let grantor = StandbyGrantor(node: nodeID, journal: journal)
+    let grantor = StandbyGrantor(node: nodeID, path: "\(data)/returned-leases.json", journal: journal)
     peers.answerRequests { group, bytes in await grantor.answer(bytes, inGroup: group) }
     let fences = FenceKeeper(directory: network.configuration.runPath("fences"), logger: logger) { rules, container in
       try await rules.write(in: network.namespacePath(container))
     }
+    let killTimers = KillTimers(
+      directory: network.configuration.runPath("kill-timers"), containerdNamespace: configuration.containerdNamespace)
     let leases = LeaseReconciler(
-      node: nodeID, path: "\(data)/leases.json", journal: journal, fences: fences, warnings: warnings, logger: logger,
+      node: nodeID, startedAt: node.description.startedAt, path: "\(data)/leases.json", journal: journal,
+      fences: fences, setKillTimer: { try await killTimers.kill($0, at: $1) }, warnings: warnings, logger: logger,
       askLeader: { try await session.askForLeases(nodeID, $0) },
       askPeer: { try await peers.request($0, to: $1, in: $2) })
+    diskProbe = DiskProbe(dataDirectory: data)
     let replication = ReplicationReconciler(
-      volumes: volumes, source: copies, peers: peers, logger: logger, isFenced: { await leases.isFenced($0) })
+      volumes: volumes, source: copies, peers: peers, probe: diskProbe, logger: logger,
+      giveBack: { try await leases.giveBack($0) }, isFenced: { await leases.isFenced($0) })
     address = AddressReconciler(host: Keepalived(network: network.configuration), logger: logger)
     let challenges = ChallengeResponder(
       namespace: { [network] in network.namespacePath($0) }, isFit: { [address] in await address.isFit }, logger: logger

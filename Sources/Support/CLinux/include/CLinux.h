@@ -7,6 +7,7 @@
 #include <fts.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/fsuid.h>
 #include <sys/timex.h>
 #include <sys/xattr.h>
 
@@ -96,6 +97,10 @@ int clinux_open_namespace_root(int pid);
 
 /// Allocates an unnamed file of this size in the directory, and releases it again. Returns 0 or errno.
 int clinux_probe_allocation(const char *directory, int64_t bytes);
+
+/// Writes and syncs one byte in a file without a name, which no program sees and no crash leaves behind. Errors are
+/// ignored: the caller only wants to know whether the call returns.
+void clinux_probe_write(const char *directory);
 
 /// Allocates the first bytes of a file without changing its size, if its file system can; see fallocate(2).
 void clinux_preallocate(const char *path, int64_t bytes);

@@ -9,7 +9,7 @@ struct CgroupFreezer: Sendable {
   }
 
   let controlFile: String
-  private let directory: String
+  let directory: String
   private let isUnified: Bool
 
   var thawWord: String { isUnified ? "0" : "THAWED" }

@@ -107,7 +107,7 @@ struct ContentStore: Sendable {
   /// The layers and configurations that have arrived in part, with the bytes that containerd has of each.
   func partialDownloads() async throws -> [(ref: String, blob: Digest, bytes: Int64)] {
     try await client.unary("list unfinished content", client.content.listStatuses).statuses.compactMap { status in
-      guard let match = status.ref.wholeMatch(of: /(?:layer|config)-(.*)/), let blob = try? Digest(String(match.1))
+      guard let match = status.ref.wholeMatch(of: /(?:layer|config)-(\S*).*/), let blob = try? Digest(String(match.1))
       else { return nil }
       return (status.ref, blob, status.offset)
     }
@@ -126,7 +126,7 @@ struct ContentStore: Sendable {
     }
   }
 
-  static func damaged(_ digest: Digest, _ cause: any Error) -> WarrenError {
+  static func damaged(_ digest: Digest, _ cause: (any Error)? = nil) -> WarrenError {
     WarrenError(
       .dataLoss,
       "what was received for \(digest) does not have that digest: try again; if it stays so, its source is damaged.",

@@ -6,12 +6,16 @@ import OCI
 /// Loads image archives into containerd. A load runs under one lease, so a broken archive leaves nothing behind.
 struct ImageLoader: Sendable {
   let installer: ImageInstaller
+  var source = ImageNames.Source.archive
+  var isSpare = false
 
   private var content: ContentStore { installer.content }
 
   /// - Returns: the names of the images, sorted.
   func load(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [String] {
-    try await installer.leases.with(collect: true) { lease in
+    let names = ImageNames(client: installer.client)
+    let before = isSpare ? try await names.all() : []
+    return try await installer.leases.with(collect: true) { lease in
       let stored = try await Decompression.read(archive) { plain in
         try await ImageArchive(reading: plain) { try await store($0, $1, lease: lease) }
       }
@@ -24,14 +28,26 @@ struct ImageLoader: Sendable {
         if let newManifest { try await content.store(newManifest, as: target, lease: lease) }
         ready.append(("\(image.name)", target, try await checkedParts(of: target, name: image.name)))
       }
-      let names = ImageNames(client: installer.client)
       for image in ready {
+        if isSpare { try await prepareSpare(image.name, image.parts, namesBefore: before, lease: lease) }
         try await names.keepPrevious(image.name, unless: image.target.digest, lease: lease)
         _ = try await installer.install(
-          image.parts, as: image.name, target: image.target, from: .archive, lease: lease)
+          image.parts, as: image.name, target: image.target, from: source, lease: lease)
+        if isSpare { try await names.markAsSpare(image.name) }
       }
       return ready.map(\.name).sorted()
     }
+  }
+
+  /// Unpacks a spare copy, which may take long.
+  /// - Throws: `conflict` if the name has got an image meanwhile. A spare copy must not undo a user's load or pull.
+  private func prepareSpare(
+    _ name: String, _ parts: ImageInstaller.Parts, namesBefore: [ImageNames.Entry], lease: String
+  ) async throws {
+    try await installer.unpack(parts, lease: lease) { _ in }
+    let now = try await ImageNames(client: installer.client).entry(name)
+    guard name.contains("@") || now?.target.digest == namesBefore.first(where: { $0.name == name })?.target.digest
+    else { throw WarrenError(.conflict, "the image \(name) was replaced while its spare copy arrived") }
   }
 
   /// Returns the descriptor of a stored image. An archive from `docker tag` gives a digest, but no media type or size.
@@ -64,19 +80,13 @@ struct ImageLoader: Sendable {
       }
       return .init(digest: digest, size: entry.size, compression: compression)
     } catch let error as WarrenError where error.code == .alreadyExists {
-      guard let digest = expected ?? Self.existing(error) else { throw error }
+      guard let digest = expected ?? Ingest.existingBlob(in: error) else { throw error }
       try await content.keep(digest, in: lease)
       return .init(digest: digest, size: entry.size, compression: compression)
     } catch let error as WarrenError where error.code == .failedPrecondition && expected != nil {
       await content.abort(ref)
       throw TarReader.damaged("the content of \(entry.path) does not have that digest")
     }
-  }
-
-  /// Extracts the digest from containerd's error `content sha256:…: already exists`.
-  private static func existing(_ error: WarrenError) -> Digest? {
-    guard let start = error.message.firstRange(of: "sha256:") else { return nil }
-    return try? Digest(hex: String(error.message[start.upperBound...].prefix(64)))
   }
 
   /// - Throws: `WarrenError` naming what the archive lacks.

@@ -17,11 +17,14 @@ struct ImageNames: Sendable {
     var usedAt: Timestamp
     /// Where the image came from; nil if it was stored by an earlier version of Warren or by another program.
     var source: Source?
+    /// See `NodeImage.isSpare`.
+    var isSpare = false
   }
 
   enum Source: String, Sendable { case registry, archive }
 
   private static let sourceLabel = "warren.source"
+  private static let spareLabel = "warren.spare"
   private static let usedLabel = "warren.used"
   /// The Unix time in milliseconds at which the name moved to its image. containerd keeps only the name's first time.
   private static let movedLabel = "warren.moved"
@@ -34,13 +37,18 @@ struct ImageNames: Sendable {
   }
 
   /// Sets `usedAt` to now by making a dummy update, because containerd records the time of every update.
-  func touch(_ name: String) async throws {
-    try await client.unary("note the use of image \(name)", client.images.update) {
+  func touch(_ name: String) async throws { try await label(name, as: Self.usedLabel, to: "note the use of") }
+
+  /// The mark lasts until the name is loaded or pulled again.
+  func markAsSpare(_ name: String) async throws { try await label(name, as: Self.spareLabel, to: "mark the spare") }
+
+  private func label(_ name: String, as label: String, to purpose: String) async throws {
+    try await client.unary("\(purpose) image \(name)", client.images.update) {
       $0.image.name = name
       // containerd 1.7 panics on an image without a target. The update mask keeps this empty target from being stored.
       $0.image.target = .init()
-      $0.image.labels = [Self.usedLabel: "true"]
-      $0.updateMask.paths = ["labels.\(Self.usedLabel)"]
+      $0.image.labels = [label: "true"]
+      $0.updateMask.paths = ["labels.\(label)"]
     }
   }
 
@@ -69,7 +77,8 @@ struct ImageNames: Sendable {
       try await client.unary("name image \(name)", lease: lease, client.images.update) {
         $0.image = image
         $0.image.labels[Self.movedLabel] = "\(Int64(Date.now.timeIntervalSince1970 * 1000))"
-        $0.updateMask.paths = ["target", "labels.\(Self.sourceLabel)"] + (isMove ? ["labels.\(Self.movedLabel)"] : [])
+        let labels: [String] = [Self.sourceLabel, Self.spareLabel] + (isMove ? [Self.movedLabel] : [])
+        $0.updateMask.paths = ["target"] + labels.map { "labels.\($0)" }
       }
     }
   }
@@ -84,6 +93,7 @@ struct ImageNames: Sendable {
   /// Gives an image a further name.
   func copy(_ entry: Entry, to name: String, lease: String) async throws {
     try await set(name, to: entry.target, from: try await isPulled(entry) ? .registry : .archive, lease: lease)
+    if entry.isSpare { try await markAsSpare(name) }
   }
 
   /// Removes a name, and waits until the content that no other name references is deleted.
@@ -105,6 +115,6 @@ struct ImageNames: Sendable {
     return Entry(
       name: image.name, target: target, createdAt: moved ?? Timestamp(image.createdAt),
       usedAt: Timestamp(image.updatedAt),
-      source: image.labels[sourceLabel].flatMap(Source.init))
+      source: image.labels[sourceLabel].flatMap(Source.init), isSpare: image.labels[spareLabel] == "true")
   }
 }

@@ -26,6 +26,20 @@ struct ImagePuller: Sendable {
     var blobs: [Descriptor] { ([manifest.config] + manifest.layers).distinct(by: \.digest) }
   }
 
+  /// Where a pull gets its blobs.
+  private struct Download {
+    let reference: ImageReference
+    let client: RegistryClient
+    /// The names of the blobs that earlier pulls have left unfinished.
+    let partial: Set<String>
+
+    /// A download that 0.7.0 began names no repository, and is resumed too. containerd drops it after a day.
+    func ref(of blob: Descriptor) -> String {
+      let unnamed = Ingest.reference(for: blob)
+      return partial.contains(unnamed) ? unnamed : Ingest.reference(for: blob, from: reference)
+    }
+  }
+
   func pull(_ reference: ImageReference, as name: String, meter: PullMeter) async throws -> PreparedImage {
     var registry = registry
     registry.retry.attemptsInOutage = Self.attemptsInOutage
@@ -33,10 +47,12 @@ struct ImagePuller: Sendable {
     meter.say("resolving \(reference)")
     return try await RegistryClient.withClient(for: reference.registry, registry) { client in
       let documents = try await documents(of: reference, ManifestSource(client: client, content: content, cache: cache))
+      let partial = Set(try await content.partialDownloads().map(\.ref))
+      let download = Download(reference: reference, client: client, partial: partial)
       do {
         let kept = documents.all.map(\.descriptor.digest) + documents.blobs.map(\.digest)
         var prepared = try await installer.leases.withDownload(of: documents.root.digest, blobs: kept) { lease in
-          try await store(documents, of: reference, as: name, from: client, lease: lease, meter: meter)
+          try await store(documents, as: name, from: download, lease: lease, meter: meter)
         }
         prepared.isPulled = true
         meter.say("pulled \(reference)")
@@ -45,7 +61,7 @@ struct ImagePuller: Sendable {
         // Discard what has arrived. It is of no use on this node, or would keep the disk full while the pull is retried.
         try? await installer.leases.removeDownloads(of: documents.root.digest)
         for blob in documents.blobs {
-          await content.abort(Ingest.reference(for: blob), of: blob.digest, unlessWrittenIn: turns)
+          await content.abort(download.ref(of: blob), of: blob.digest, unlessWrittenIn: turns)
         }
         throw error
       }
@@ -75,14 +91,15 @@ struct ImagePuller: Sendable {
   }
 
   private func store(
-    _ documents: Documents, of reference: ImageReference, as name: String, from client: RegistryClient, lease: String,
-    meter: PullMeter
+    _ documents: Documents, as name: String, from download: Download, lease: String, meter: PullMeter
   ) async throws -> PreparedImage {
+    let reference = download.reference
+    let labels = ContentOrigin.labels(of: reference)
     for document in documents.all {
-      try await content.store(document.bytes, as: document.descriptor, labels: source(reference), lease: lease)
+      try await content.store(document.bytes, as: document.descriptor, labels: labels, lease: lease)
     }
     let manifest = documents.manifest
-    try await fetch(manifest.config, reference, from: client) { _ in }
+    try await fetch(manifest.config, from: download) { _ in }
     let config = try await content.decode(ImageConfig.self, manifest.config.digest)
     try installer.check(config, name: "\(reference)")
     let parts = ImageInstaller.Parts(
@@ -92,7 +109,7 @@ struct ImagePuller: Sendable {
     let (arrivals, arrive) = AsyncStream<Digest>.makeStream()
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask {
-        try await fetchLayers(manifest.layers, reference, from: client, meter: meter) { arrive.yield($0) }
+        try await fetchLayers(manifest.layers, from: download, meter: meter) { arrive.yield($0) }
         arrive.finish()
       }
       group.addTask { try await unpack(parts, as: arrivals, lease: lease, meter: meter) }
@@ -105,8 +122,7 @@ struct ImagePuller: Sendable {
 
   /// Downloads the layers from the lowest up, a few at a time.
   private func fetchLayers(
-    _ layers: [Descriptor], _ reference: ImageReference, from client: RegistryClient, meter: PullMeter,
-    arrived: (Digest) -> Void
+    _ layers: [Descriptor], from download: Download, meter: PullMeter, arrived: (Digest) -> Void
   ) async throws {
     var waiting = layers.distinct(by: \.digest)[...]
     meter.expect(waiting.reduce(0) { $0 + $1.size })
@@ -114,7 +130,7 @@ struct ImagePuller: Sendable {
       func next() {
         guard let layer = waiting.popFirst() else { return }
         group.addTask {
-          try await fetch(layer, reference, from: client) { meter.reached("\(layer.digest)", $0) }
+          try await fetch(layer, from: download) { meter.reached("\(layer.digest)", $0) }
           return layer.digest
         }
       }
@@ -146,18 +162,15 @@ struct ImagePuller: Sendable {
     }
   }
 
-  /// Downloads a blob, skipping whatever part of it containerd already has.
+  /// Downloads a blob, skipping whatever part of it the registry has sent before.
   private func fetch(
-    _ blob: Descriptor, _ reference: ImageReference, from client: RegistryClient,
-    progress: @escaping @Sendable (Int64) -> Void
+    _ blob: Descriptor, from download: Download, progress: @escaping @Sendable (Int64) -> Void
   ) async throws {
-    let sink = ContentSink(content: content, descriptor: blob, labels: source(reference), turns: turns)
-    try await client.download(blob, of: reference, into: sink, progress: progress)
-  }
-
-  /// The label in which containerd records where content came from. It always fits the 4096-byte limit of a label.
-  private func source(_ reference: ImageReference) -> [String: String] {
-    ["containerd.io/distribution.source.\(reference.registry)": reference.repository]
+    let reference = download.reference
+    let sink = ContentSink(
+      content: content, descriptor: blob, reference: reference, ref: download.ref(of: blob), turns: turns
+    ) { try await download.client.has(blob, in: reference) }
+    try await download.client.download(blob, of: reference, into: sink, progress: progress)
   }
 
   private func decode<T: Decodable>(_ type: T.Type, _ document: FetchedManifest, _ reference: ImageReference) throws

@@ -11,6 +11,8 @@ package actor ImageStore {
   let turns = DownloadTurns()
   private let manifests = ManifestSource.Cache()
   private var oversized = OversizedImages()
+  /// The `REPOSITORY@DIGEST`s that their registries refused the last time that they answered.
+  var refused: Set<String> = []
   let leases: Leases
   /// The snapshotter, once chosen: overlayfs, or native where overlayfs does not work.
   private var snapshotter: String?
@@ -42,7 +44,8 @@ package actor ImageStore {
   ///   - refresh: whether to ask the registry for an unpinned tag's current digest. If that fails, the local image is
   ///     used, and its `refreshProblem` says why.
   ///   - fromPeer: copies the image from another node that loaded it from an archive, and returns whether the local
-  ///     copy is now usable. It is tried before the registry, which may have a different image under the same name.
+  ///     copy is now usable. It is tried before the registry, which may have a different image under the same name. It
+  ///     is asked for a pulled copy only after the registry could not be reached.
   package func ensure(
     _ reference: String, digest: String = "", refresh: Bool = false, mayPull: Bool = true, login: RegistryLogin? = nil,
     progress: @escaping @Sendable (PullProgress) -> Void = { _ in },
@@ -59,7 +62,14 @@ package actor ImageStore {
       missing.digest = digest
       if let copy, !copy.isPulled { missing.ownDigest = copy.digest }
     } else if let copy, !copy.isPulled || !mayPull {
-      return copy
+      guard copy.isSpare else { return copy }
+      // The user does not know of a spare copy, and so may have loaded a newer image of this name only elsewhere.
+      missing.ownDigest = copy.digest
+      if let current = try await load(missing, as: [reference], fromPeer) { return current }
+      throw WarrenError(
+        .unavailable,
+        "this node has only a spare copy of \(reference), which may be outdated; start the node on which the image "
+          + "was last loaded or built, or use 'warren image load'")
     }
     if copy == nil || pinned != nil, let shared = try await load(missing, as: [pinned, reference], fromPeer) {
       return shared
@@ -77,55 +87,19 @@ package actor ImageStore {
         "no node that can be reached has the image \(reference) on record; use 'warren image load', or build it again; "
           + "for a registry on this node, add its port to the name or use 'warren image pull'")
     }
-    if let pinned {
-      return try await pull(pinned, as: copy == nil ? reference : pinned, login: login, progress: progress)
+    if let exact = pinned ?? (reference.digest == nil ? nil : reference) {
+      let name = copy == nil ? reference : exact
+      if let image = try await pullUnlessAway(exact, as: name, login: login, progress: progress) { return image }
+      missing = MissingImage(reference: missing.reference, digest: exact.identifier)
+      missing.isPulled = true
+      if !wasRefused(exact), let shared = try await load(missing, as: [exact], fromPeer) { return shared }
+      return try await pull(exact, as: name, login: login, progress: progress)
     }
     guard let copy else { return try await pull(reference, login: login, progress: progress) }
     guard refresh else { return copy }
     return try await pulls.run("refresh \(reference)", progress: progress) { progress in
       try await self.refresh(copy, of: reference, login: login, progress: progress)
     }
-  }
-
-  /// - Parameter names: the names under which the image may arrive, in order of preference.
-  private func load(
-    _ missing: MissingImage, as names: [ImageReference?],
-    _ fromPeer: @escaping @Sendable (MissingImage) async throws -> Bool
-  ) async throws -> PreparedImage? {
-    struct NotShared: Error {}
-    let names = names.compactMap(\.self)
-    do {
-      return try await pulls.run("share \(names[0])", progress: { _ in }) { _ in
-        guard try await fromPeer(missing) else { throw NotShared() }
-        for name in names {
-          if let image = try await self.local(name), !image.isPulled { return image }
-        }
-        throw NotShared()
-      }
-    } catch is NotShared { return nil }
-  }
-
-  /// The image's digest; nil unless this node loaded the image from an archive.
-  package func loadedDigest(of reference: String) async throws -> String? {
-    try await loadedEntry(try Self.parse(reference)).map { "\($0.target.digest)" }
-  }
-
-  private func loadedEntry(_ reference: ImageReference) async throws -> ImageNames.Entry? {
-    guard let entry = try await names.entry("\(reference)"), try await !names.isPulled(entry) else { return nil }
-    return entry
-  }
-
-  /// Streams the image as an OCI layout archive. Throws `notFound` unless this node loaded it from an archive.
-  package func export(_ reference: String) async throws -> AsyncThrowingStream<[UInt8], any Error> {
-    guard let entry = try await loadedEntry(try Self.parse(reference)) else {
-      throw WarrenError(.notFound, "no image \(reference) was loaded on this node")
-    }
-    let installer = try await installer()
-    let parts = try await installer.parts(of: entry.target, name: entry.name)
-    var indexes: [(Digest, Int64)] = []
-    for index in parts.indexes { indexes.append((index, try await installer.content.size(of: index) ?? 0)) }
-    let export = try ImageExport(entry, parts, indexes: indexes, client: client)
-    return AsyncThrowingStream { try await export.next() }
   }
 
   /// Pulls the tag if the registry has another image than `copy`. The registry is asked only once, so that an offline
@@ -205,11 +179,13 @@ package actor ImageStore {
     return registry
   }
 
-  /// Pulls the registry's current version of the image.
+  /// Pulls the registry's current version of the image, even if it did not fit the last time.
   package func pull(
     _ reference: String, login: RegistryLogin? = nil, progress: @escaping @Sendable (PullProgress) -> Void = { _ in }
   ) async throws -> PreparedImage {
-    try await pull(try Self.parse(reference), login: login, progress: progress)
+    let reference = try Self.parse(reference)
+    oversized.forget("\(reference)")
+    return try await pull(reference, login: login, progress: progress)
   }
 
   /// Reads an OCI layout or `docker save` archive: tar, plain or compressed with gzip or zstd. Either all of its images
@@ -237,6 +213,7 @@ package actor ImageStore {
       var image = NodeImage(
         reference: entry.name, digest: "\(entry.target.digest)", sizeBytes: parts?.size ?? entry.target.size,
         createdAt: entry.createdAt, inUse: used.contains(entry.name))
+      image.isSpare = entry.isSpare
       if let parts, parts.manifest.config.size <= Self.largestListedConfig {
         image.defaults = ContainerSpec(defaultsOf: parts.config)
         image.platform = "\(parts.config.platform)"
@@ -280,28 +257,40 @@ package actor ImageStore {
     try await ContentStore(client: client).sizes().values.reduce(0, +) + UnpackedLayers(client: client).size()
   }
 
-  private func pull(
-    _ reference: ImageReference, as name: ImageReference? = nil, login: RegistryLogin?,
+  /// - Parameter awaitsContact: see `RetryPolicy`.
+  func pull(
+    _ reference: ImageReference, as name: ImageReference? = nil, login: RegistryLogin?, awaitsContact: Bool = true,
     progress: @escaping @Sendable (PullProgress) -> Void
   ) async throws -> PreparedImage {
-    let free = (try? directory()).flatMap(OversizedImages.freeBytes)
+    let free = freeBytes
     if let free, !oversized.mayFit("\(reference)", freeBytes: free, now: .now) {
       throw OversizedImages.error(about: "\(reference)")
     }
-    do { return try await download(reference, as: name, login: login, progress: progress) } catch let error
-      as WarrenError where error.cause is ContentRefused && error.message.lowercased().contains("no space left")
+    var registry = configuration(with: login)
+    registry.retry.awaitsContact = awaitsContact
+    do {
+      let image = try await download(reference, as: name, from: registry, progress: progress)
+      refused.remove(reference.withoutTag)
+      return image
+    } catch let error as WarrenError
+      where error.cause is ContentRefused && error.message.lowercased().contains("no space left")
     {
-      if let free { oversized.note("\(reference)", freeBytes: free, now: .now) }
+      // Something else may have taken the room during the pull, and may give it back.
+      if let free { oversized.note("\(reference)", freeBytes: min(free, freeBytes ?? free), now: .now) }
       throw OversizedImages.error(about: "\(reference)")
+    } catch let error as WarrenError where error.isRefusalOfImage && reference.digest != nil {
+      refused.insert(reference.withoutTag)
+      throw error
     }
   }
 
+  private var freeBytes: Int64? { (try? directory()).flatMap(OversizedImages.freeBytes) }
+
   private func download(
-    _ reference: ImageReference, as name: ImageReference?, login: RegistryLogin?,
+    _ reference: ImageReference, as name: ImageReference?, from registry: RegistryConfiguration,
     progress: @escaping @Sendable (PullProgress) -> Void
   ) async throws -> PreparedImage {
-    let puller = ImagePuller(
-      installer: try await installer(), registry: configuration(with: login), turns: turns, cache: manifests)
+    let puller = ImagePuller(installer: try await installer(), registry: registry, turns: turns, cache: manifests)
     let logger = logger
     return try await pulls.run("\(reference)", progress: progress) { report in
       let start = ContinuousClock.now
@@ -321,7 +310,7 @@ package actor ImageStore {
 
   /// Returns the local image, if there is one. The reference `name:tag@digest` also matches an image named `name:tag`
   /// that has this digest, because images loaded from archives have no digest in their name.
-  private func local(_ reference: ImageReference) async throws -> PreparedImage? {
+  func local(_ reference: ImageReference) async throws -> PreparedImage? {
     let installer = try await installer()
     let tagged = reference.digest == nil ? nil : reference.tag.map { "\(reference.name):\($0)" }
     for name in ["\(reference)", tagged].compactMap({ $0 }) {
@@ -331,6 +320,7 @@ package actor ImageStore {
       if image == nil { image = try await unlessMissing { @Sendable in try await self.unpackAgain(entry, installer) } }
       guard var image else { continue }
       image.isPulled = try await names.isPulled(entry)
+      image.isSpare = entry.isSpare
       return image
     }
     return nil
@@ -361,7 +351,7 @@ package actor ImageStore {
     return ImageInstaller(client: client, leases: leases, platform: .current, snapshotter: name)
   }
 
-  private static func parse(_ reference: String) throws -> ImageReference {
+  static func parse(_ reference: String) throws -> ImageReference {
     do { return try ImageReference(reference) } catch { throw WarrenError(.invalidArgument, "\(error).") }
   }
 

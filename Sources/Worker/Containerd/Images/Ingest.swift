@@ -19,13 +19,24 @@ struct Ingest: Sendable {
   /// If set, deleting this lease also deletes an unfinished blob. If nil, containerd keeps such a blob for a day.
   var lease: String?
 
-  /// Returns the `ref` for writing a blob. containerd's own clients use the same name, so downloads can be shared.
+  /// Returns the `ref` for downloading a blob. It names the repository, so that no other one can finish the download.
+  static func reference(for descriptor: Descriptor, from image: ImageReference) -> String {
+    "\(reference(for: descriptor)) \(image.name)"
+  }
+
+  /// Returns the `ref` for writing a blob, as containerd's own clients name it.
   static func reference(for descriptor: Descriptor) -> String {
     let kind =
       if MediaType.isIndex(descriptor.mediaType) { "index" } else if MediaType.isManifest(descriptor.mediaType) {
         "manifest"
       } else if MediaType.isConfig(descriptor.mediaType) { "config" } else { "layer" }
     return "\(kind)-\(descriptor.digest)"
+  }
+
+  /// The digest in containerd's error `content sha256:…: already exists`; nil for any other error.
+  static func existingBlob(in error: WarrenError) -> Digest? {
+    guard error.code == .alreadyExists, let start = error.message.ranges(of: "sha256:").last else { return nil }
+    return try? Digest(hex: String(error.message[start.upperBound...].prefix(64)))
   }
 
   /// Opens the blob for writing and runs `body`. Errors from `body` are rethrown unchanged.

@@ -9,14 +9,16 @@ struct ManifestSource: Sendable {
   /// not be stored.
   final class Cache: Sendable {
     private static let mostBytes = 1 << 20
-    private let documents = NIOLockedValueBox<[Digest: FetchedManifest]>([:])
+    private let documents = NIOLockedValueBox<[String: FetchedManifest]>([:])
 
-    fileprivate subscript(digest: Digest) -> FetchedManifest? { documents.withLockedValue { $0[digest] } }
+    fileprivate subscript(digest: Digest, registry: String) -> FetchedManifest? {
+      documents.withLockedValue { $0["\(registry)@\(digest)"] }
+    }
 
-    fileprivate func adding(_ document: FetchedManifest) -> FetchedManifest {
+    fileprivate func adding(_ document: FetchedManifest, from registry: String) -> FetchedManifest {
       documents.withLockedValue { documents in
         if documents.values.reduce(0, { $0 + $1.bytes.count }) > Self.mostBytes { documents = [:] }
-        documents[document.descriptor.digest] = document
+        documents["\(registry)@\(document.descriptor.digest)"] = document
       }
       return document
     }
@@ -29,7 +31,7 @@ struct ManifestSource: Sendable {
   /// The digest that the reference has in the registry now.
   func digest(of reference: ImageReference) async throws -> Digest {
     if let digest = try await client.digest(of: reference) { return digest }
-    return cache.adding(try await client.resolve(reference)).descriptor.digest
+    return cache.adding(try await client.resolve(reference), from: reference.registry).descriptor.digest
   }
 
   /// The document that the reference points to now. The registry is asked even if the reference has a digest, so that
@@ -38,13 +40,21 @@ struct ManifestSource: Sendable {
     try await document(try await digest(of: reference), of: reference)
   }
 
+  /// The document, from this node if the reference's registry has supplied it before. See `ContentOrigin`.
   func document(_ digest: Digest, of reference: ImageReference) async throws -> FetchedManifest {
-    if let cached = cache[digest] { return cached }
-    if try await content.size(of: digest) != nil,
-      let bytes = try await unlessMissing({ try await content.read(digest) })
+    if let cached = cache[digest, reference.registry] { return cached }
+    if try await ContentOrigin(of: digest, for: reference, in: content) != .elsewhere,
+      let stored = try await stored(digest, of: reference)
     {
-      return try FetchedManifest(bytes, contentType: nil, subject: "manifest \(digest) of \(reference)")
+      return stored
     }
-    return cache.adding(try await client.manifest(digest, of: reference))
+    return cache.adding(try await client.manifest(digest, of: reference), from: reference.registry)
+  }
+
+  /// The document as this node has it, wherever it came from. It is for comparisons, and no pull may use it.
+  func stored(_ digest: Digest, of reference: ImageReference) async throws -> FetchedManifest? {
+    try await unlessMissing { try await content.read(digest) }.map {
+      try FetchedManifest($0, contentType: nil, subject: "manifest \(digest) of \(reference)")
+    }
   }
 }

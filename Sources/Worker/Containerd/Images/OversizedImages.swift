@@ -21,11 +21,13 @@ struct OversizedImages {
     )
   }
 
-  /// - Parameter freeBytes: the free space when the pull began.
+  /// - Parameter freeBytes: the room that the pull had.
   mutating func note(_ image: String, freeBytes: Int64, now: ContinuousClock.Instant) {
     failures = failures.filter { now - $0.value.at < Self.period }
     failures[image] = (freeBytes, now)
   }
+
+  mutating func forget(_ image: String) { failures[image] = nil }
 
   func mayFit(_ image: String, freeBytes: Int64, now: ContinuousClock.Instant) -> Bool {
     guard let failure = failures[image] else { return true }

@@ -144,7 +144,9 @@ struct TagLookup: Sendable {
   }
 
   private func document(_ digest: Digest) async throws -> Document {
-    let bytes = try await manifests.document(digest, of: reference).bytes
-    return (try? JSONDecoder().decode(Document.self, from: Data(bytes))) ?? Document()
+    // The running image may have come from Docker, with a manifest that no registry has.
+    let stored = try await manifests.stored(digest, of: reference)
+    let found = if let stored { stored } else { try await manifests.document(digest, of: reference) }
+    return (try? JSONDecoder().decode(Document.self, from: Data(found.bytes))) ?? Document()
   }
 }

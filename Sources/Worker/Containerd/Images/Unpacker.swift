@@ -11,6 +11,8 @@ struct Unpacker: Sendable {
   let client: ContainerdClient
   let snapshotter: String
 
+  private static let diffIDLabel = "containerd.io/uncompressed"
+
   /// Returns the snapshotter to use: overlayfs if a test mount works, otherwise native. Returns nil if the test cannot
   /// run now, for example on a full disk.
   static func choose(_ client: ContainerdClient, leases: Leases) async throws -> String? {
@@ -79,15 +81,21 @@ struct Unpacker: Sendable {
         "the image has \(manifest.layers.count) layers but its configuration lists \(chain.count): it is damaged, or has none; build it again."
       )
     }
-    if try await keepExisting(top, lease) { return top }
     for (number, layer) in manifest.layers.enumerated() {
-      if chain[number] != top, try await keepExisting(chain[number], lease) { continue }
+      let isUnpacked = try await keepExisting(chain[number], lease)
       try await before(number)
+      if isUnpacked, try await isKnown(layer, toHave: config.diffIDs[number]) { continue }
       try await apply(
         layer, diffID: config.diffIDs[number], name: chain[number], parent: number == 0 ? nil : chain[number - 1],
         lease: lease)
     }
     return top
+  }
+
+  /// Whether the layer was seen to unpack to this diff id. The image's word is not enough: with the diff ids of another
+  /// image, it would get that image's snapshots.
+  private func isKnown(_ layer: Descriptor, toHave diffID: Digest) async throws -> Bool {
+    try await ContentStore(client: client).info(of: layer.digest)?.labels[Self.diffIDLabel] == "\(diffID)"
   }
 
   /// Returns whether the snapshot exists. Adds it to `lease` first, so garbage collection cannot remove it afterwards.
@@ -98,20 +106,16 @@ struct Unpacker: Sendable {
 
   private func apply(_ layer: Descriptor, diffID: Digest, name: Digest, parent: Digest?, lease: String) async throws {
     let key = "extract-\(String(UInt64.random(in: .min ... .max), radix: 36)) \(name)"
-    let mounts: [Containerd_Types_Mount]
-    do {
-      // No timeout, because the native snapshotter copies all the lower layers.
-      mounts = try await client.whileAnswering(first: .seconds(30)) {
-        try await client.unary(
-          "prepare a snapshot for layer \(layer.digest)", timeout: nil, lease: lease, client.snapshots.prepare
-        ) {
-          $0.snapshotter = snapshotter
-          $0.key = key
-          $0.parent = parent?.description ?? ""
-          $0.labels = ["containerd.io/snapshot.ref": "\(name)"]
-        }.mounts
-      }
-    } catch let error as WarrenError where error.code == .alreadyExists { return }
+    // No timeout, because the native snapshotter copies all the lower layers.
+    let mounts = try await client.whileAnswering(first: .seconds(30)) {
+      try await client.unary(
+        "prepare a snapshot for layer \(layer.digest)", timeout: nil, lease: lease, client.snapshots.prepare
+      ) {
+        $0.snapshotter = snapshotter
+        $0.key = key
+        $0.parent = parent?.description ?? ""
+      }.mounts
+    }
     do {
       let applied = try await client.unary(
         "unpack layer \(layer.digest)", timeout: nil, lease: lease, client.diff.apply
@@ -127,7 +131,7 @@ struct Unpacker: Sendable {
       }
       try await sync(layer, on: mounts)
       try await commit(key: key, name: name, lease: lease)
-      try await ContentStore(client: client).label(layer.digest, ["containerd.io/uncompressed": "\(diffID)"])
+      try await ContentStore(client: client).label(layer.digest, [Self.diffIDLabel: "\(diffID)"])
     } catch {
       await remove(key)
       throw error

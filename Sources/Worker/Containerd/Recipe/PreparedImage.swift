@@ -13,6 +13,8 @@ package struct PreparedImage: Sendable, Hashable {
   package var snapshotter: String
   /// Whether the image came from a registry rather than an archive, so that other nodes can pull it by digest.
   package var isPulled = false
+  /// See `NodeImage.isSpare`.
+  var isSpare = false
   /// Why the registry could not be asked whether the tag has moved. Nil if it answered, or did not have to be asked.
   package var refreshProblem: String?
 

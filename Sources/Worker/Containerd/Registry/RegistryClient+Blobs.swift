@@ -41,6 +41,16 @@ extension RegistryClient {
     }
   }
 
+  /// Whether the registry confirms that the reference's repository has the blob. False if it gives no answer.
+  func has(_ blob: Descriptor, in reference: ImageReference) async throws -> Bool {
+    do {
+      return try await get(
+        "blobs/\(blob.digest)", of: reference.repository, subject: "blob \(blob.digest) of \(reference)",
+        capability: .pull, headers: [:], method: .HEAD
+      ) { _, _ in true }
+    } catch is RegistryFailure { return false }
+  }
+
   private func fetch(
     _ descriptor: Descriptor, of reference: ImageReference, from offset: Int64, _ write: BlobSink.Write
   ) async throws {
@@ -50,7 +60,7 @@ extension RegistryClient {
       "blobs/\(descriptor.digest)", of: reference.repository, subject: subject, capability: .pull, headers: headers
     ) {
       response, endpoint in
-      // A server that does not support Range sends the whole blob, so skip the bytes that are already stored.
+      // A server that ignores or refuses Range sends the whole blob, so skip the bytes that are already stored.
       var skip = response.status == .partialContent ? 0 : Int(offset)
       var remaining = descriptor.size - offset
       var isPartial = false

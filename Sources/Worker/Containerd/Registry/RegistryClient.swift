@@ -13,6 +13,9 @@ package struct RegistryClient: Sendable {
   /// Sleeps between retries.
   package typealias Pause = @Sendable (Duration) async throws -> Void
 
+  /// How servers and proxies refuse a request for a part of a blob: RFC 9110, sections 14.2 and 15.5.17.
+  private static let refusalsOfRange: Set<UInt> = [400, 403, 405, 416, 501]
+
   let registry: String
   let endpoints: [RegistryEndpoint]
   let retry: RetryPolicy
@@ -66,10 +69,15 @@ package struct RegistryClient: Sendable {
         if progress() > reached { (failures, reached) = (0, progress()) }
         failures += 1
         let isOutage = failure.mayBeOutage && hasAnswered.withLockedValue { $0 }
-        guard failure.isTransient || isOutage,
+        let isAbsent = failure.mayBeOutage && !isOutage
+        guard failure.isTransient || isOutage, retry.awaitsContact || !isAbsent,
           let delay = retry.delay(
             afterFailures: failures, isOutage: isOutage, retryAfter: failure.retryAfter, random: .random(in: 0..<1))
-        else { throw failure.error }
+        else {
+          var error = failure.error
+          if failure.mayBeOutage { error.reason = .registryAway }
+          throw error
+        }
         onRetry(failure.error)
         try await pause(delay)
       }
@@ -84,22 +92,42 @@ package struct RegistryClient: Sendable {
   ) async throws -> R {
     let able = endpoints.filter { $0.capabilities.contains(capability) }
     var failures: [RegistryFailure] = []
+    var overTLS: [String: RegistryFailure] = [:]
     for endpoint in able {
       do {
-        let (response, url) = try await authorized(endpoint, method, resource, repository: repository, headers: headers)
-        guard (200...299).contains(response.status.code) else {
+        var (response, url) = try await authorized(endpoint, method, resource, repository: repository, headers: headers)
+        func refusal() async -> RegistryFailure {
           let text = try? await response.body.collect(upTo: 1 << 16)
           let isRedirected = RegistryTransport.origin(of: url) != endpoint.origin
-          throw RegistryFailure.answered(
+          return RegistryFailure.answered(
             response.status, headers: response.headers, body: text.map { Array($0.readableBytesView) } ?? [],
             endpoint: endpoint.authority, subject: subject,
             redirectedTo: isRedirected ? RegistryTransport.authority(of: url) : nil)
         }
-        let result = try await body(response, endpoint)
+        var refusalOfRange: RegistryFailure?
+        if headers.contains(name: "Range"), Self.refusalsOfRange.contains(response.status.code) {
+          refusalOfRange = await refusal()
+          var whole = headers
+          whole.remove(name: "Range")
+          (response, url) = try await authorized(endpoint, method, resource, repository: repository, headers: whole)
+        }
+        guard (200...299).contains(response.status.code) else { throw await refusal() }
+        let result: R
+        // If the whole blob breaks off too, give up: each further attempt would fetch the stored bytes again.
+        do { result = try await body(response, endpoint) } catch let error as RegistryFailure {
+          refusalOfRange?.isPartial = error.isPartial
+          throw refusalOfRange ?? error
+        }
         hasAnswered.withLockedValue { $0 = true }
         return result
       } catch let error as RegistryFailure {
         guard !error.isPartial else { throw error }
+        if endpoint.scheme == .https {
+          overTLS[endpoint.authority] = error
+        } else if let first = overTLS[endpoint.authority], !first.isUnanswered || error.expectsTLS {
+          // Plain HTTP was only the fallback for a server without TLS, and this one has it.
+          continue
+        }
         failures.append(error)
       }
     }

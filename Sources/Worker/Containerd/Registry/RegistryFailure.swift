@@ -17,6 +17,8 @@ struct RegistryFailure: Error {
   /// Whether an outage of the line or of the registry causes such a failure. If the registry has answered before, the
   /// failure is retried even if it is not transient: while the line is down, a router may deny that a name exists.
   var mayBeOutage = false
+  /// Whether the server has refused plain HTTP.
+  var expectsTLS = false
 
   /// The connection broke partway through the response.
   static func truncated(_ subject: String, from server: String, _ cause: any Error) -> RegistryFailure {
@@ -39,6 +41,8 @@ struct RegistryFailure: Error {
     let retryAfter = headers.first(name: "Retry-After").flatMap { Int64($0) }.map {
       Duration.seconds(max(0, min($0, 86400)))
     }
+    // This is how Go's HTTP server and nginx answer plain HTTP on a TLS port.
+    let expectsTLS = status.code == 400 && String(decoding: body, as: UTF8.self).contains("HTTPS")
     let (code, advice): (WarrenError.Code, String) =
       switch status.code {
       // The registry has accepted the name and the login before it redirected.
@@ -47,8 +51,7 @@ struct RegistryFailure: Error {
           .permissionDenied,
           "A firewall or a filter may block that host, or this machine's address may be refused there."
         )
-      // This is how Go's HTTP server and nginx answer plain HTTP on a TLS port.
-      case 400 where String(decoding: body, as: UTF8.self).contains("HTTPS"):
+      case 400 where expectsTLS:
         (
           .failedPrecondition,
           "It expects HTTPS: name its https address in /etc/containerd/certs.d/\(endpoint)/hosts.toml."
@@ -67,11 +70,10 @@ struct RegistryFailure: Error {
       case 500...: (.unavailable, "Try again later.")
       default: (.internalError, "Check the image's name and the registry.")
       }
-    // 416 answers a resumed download if the server has only a part of the blob, as a mirror may while it fills.
-    let transient = [408, 416, 429].contains(status.code) || (status.code >= 500 && status.code != 501)
+    let transient = [408, 429].contains(status.code) || (status.code >= 500 && status.code != 501)
     return RegistryFailure(
       error: WarrenError(code, "\(said). \(advice)"), isTransient: transient, retryAfter: retryAfter,
-      mayBeOutage: (502...504).contains(status.code))
+      mayBeOutage: (502...504).contains(status.code), expectsTLS: expectsTLS)
   }
 
   /// Names `host` in a message. A registry's token server and its storage are often other hosts, which a firewall may

@@ -4,6 +4,8 @@ package struct RetryPolicy: Sendable, Equatable {
   package var attempts = 6
   /// The higher maximum for an outage that begins after the registry has answered. Nil if `attempts` applies then too.
   package var attemptsInOutage: Int?
+  /// Whether to retry while the registry cannot be reached, and has not answered yet.
+  var awaitsContact = true
   package var base: Duration = .milliseconds(500)
   package var limit: Duration = .seconds(10)
   /// The longest `Retry-After` to wait for. If a registry asks for more, the request fails.

@@ -3,7 +3,10 @@ import Logging
 
 extension Agent {
   /// Flags the coming reboot in all further reports, so that the leader does not conclude that the node is back.
-  package func expectShutdown() { reboot = OrderedRestart(.reboot, deadline: .epoch) }
+  package func expectShutdown() async {
+    reboot = OrderedRestart(.reboot, deadline: .epoch)
+    await reconcilers.expectShutdown()
+  }
 
   /// Stops every container with its configured stop signal and timeout, because the machine is shutting down.
   ///
@@ -23,7 +26,10 @@ extension Agent {
         for container in wave { group.addTask { await self.stop(container) } }
       }
     }
-    await reconcilers.shutDown()
+    await reconcilers.shutDown { [runtime] in
+      let found = try? await withDeadline(.seconds(10)) { try await runtime.containers() }
+      return found?.contains { if case .running = $0.state { true } else { false } } == false
+    }
   }
 
   /// Splits containers into groups that are stopped in turn, so that each container stops before its dependencies.

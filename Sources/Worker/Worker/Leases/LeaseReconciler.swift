@@ -2,6 +2,7 @@ package import ClusterModel
 package import Logging
 import Orchestration
 import SwiftProtobuf
+import VolumeStorage
 import WarrenAPI
 import WarrenProto
 
@@ -13,22 +14,34 @@ import WarrenProto
 ///   grant. So a delay at any step cannot extend a lease.
 /// - `prepare` delays a container until `LeaseTable` allows it to start, and until its fence, if any, is open.
 /// - When a task's fence has to close, its container is also stopped.
+/// - A container that writes to shared storage also has a kill timer, which follows its fence.
+/// - At the machine's shutdown, `giveBack` tells the standby's node that its copy is final.
 /// - If a standby plan disappears, these rules still apply until the leader confirms that the task's data is current.
 package actor LeaseReconciler: NodeReconciler {
   package typealias AskLeader = @Sendable ([LeaseRequest]) async throws -> [LeaseAnswer]
   package typealias AskPeer = @Sendable ([UInt8], NodeID, StandbyPlan) async throws -> [UInt8]
+
+  /// Sets the uptime at which a container is killed; nil for never.
+  package typealias SetKillTimer = @Sendable (_ container: String, _ deadline: Duration?) async throws -> Void
 
   private struct Container {
     var value: TaskContainer
     /// The network namespaces to fence; empty on the host network. If a container found at startup shares the network
     /// of another service, its exact namespace is unknown, so all of that service's namespaces are listed.
     var namespaces: [String]
+    /// The start of the lease for which its kill timer was last set.
+    var killTimer: Duration?
+    var killTimerFailure: String?
+    /// Whether an earlier daemon may have set a kill timer that this one has not replaced or removed yet.
+    var mayHaveOldTimer = false
   }
 
   private static let pollInterval = Duration.milliseconds(50)
 
+  private let startedAt: Timestamp?
   private let journal: Journal
   private let fences: FenceKeeper
+  private let setKillTimer: SetKillTimer
   private let mailboxes: TaskWarnings
   private let askLeader: AskLeader
   private let askPeer: AskPeer
@@ -44,15 +57,21 @@ package actor LeaseReconciler: NodeReconciler {
   private var isRestored = false
   private var isRoundDue = true
   private var isAskingLeader = false
+  private var isShuttingDown = false
 
-  /// - Parameter path: the file that lists the tasks which need a lease.
+  /// - Parameters:
+  ///   - startedAt: this daemon's `NodeDescription.startedAt`.
+  ///   - path: the file that lists the tasks which need a lease.
   package init(
-    node: NodeID, path: String, journal: Journal, fences: FenceKeeper, warnings: TaskWarnings,
+    node: NodeID, startedAt: Timestamp? = nil, path: String, journal: Journal, fences: FenceKeeper,
+    setKillTimer: @escaping SetKillTimer, warnings: TaskWarnings,
     clock: any Clock<Duration> = .continuous, logger: Logger, askLeader: @escaping AskLeader,
     askPeer: @escaping AskPeer
   ) {
+    self.startedAt = startedAt
     self.journal = journal
     self.fences = fences
+    self.setKillTimer = setKillTimer
     self.askLeader = askLeader
     self.askPeer = askPeer
     self.clock = clock
@@ -91,7 +110,13 @@ package actor LeaseReconciler: NodeReconciler {
 
   package func release(_ containerID: String) async {
     containers[containerID] = nil
+    try? await setKillTimer(containerID, nil)
     if stopped.remove(containerID) != nil { wakeups.send() }
+  }
+
+  package func expectShutdown() async {
+    isShuttingDown = true
+    requestRound()
   }
 
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async {
@@ -115,7 +140,7 @@ package actor LeaseReconciler: NodeReconciler {
     guard isRestored, let lease = table.leases[plan.id], lease.plan.generation == plan.generation else { return false }
     var isArmed = table.leased.isSubset(of: file.saved)
     for container in containers.values where lease.covers(container.value.task) {
-      if container.namespaces.isEmpty { isArmed = false }
+      if container.namespaces.isEmpty || lease.killsWriters && container.killTimer == nil { isArmed = false }
       for namespace in container.namespaces where await !fences.isArmed(namespace) { isArmed = false }
     }
     return lease.holder.isFenced(durable: durable, isArmed: isArmed)
@@ -127,7 +152,7 @@ package actor LeaseReconciler: NodeReconciler {
       let name = container.task.spec.networkOf.lowercased()
       let owners = name.isEmpty ? [container] : running.filter { $0.task.serviceName.lowercased() == name }
       let namespaces = owners.filter { $0.task.spec.network != .host }.map(\.id)
-      containers[container.id] = Container(value: container, namespaces: namespaces)
+      containers[container.id] = Container(value: container, namespaces: namespaces, mayHaveOldTimer: true)
     }
   }
 
@@ -161,6 +186,9 @@ package actor LeaseReconciler: NodeReconciler {
     guard verdict.fence != .absent, let created = containers[container.id] else { return nil }
     guard let namespace = created.namespaces.first else {
       return "the host's network cannot be fenced; set the failover of its volumes to manual"
+    }
+    if verdict.needsKillTimer, created.killTimer == nil {
+      return created.killTimerFailure.map { "its kill timer cannot be set up: \($0)" } ?? "waiting for its fence"
     }
     if await fences.isOpen(namespace) { return nil }
     return await fences.failure(of: namespace).map { "its fence cannot be set up: \($0)" } ?? "waiting for its fence"
@@ -218,13 +246,32 @@ extension LeaseReconciler {
   private func renewAtStandby(_ plan: StandbyPlan, _ round: LeaseRound) async {
     guard let standby = plan.standbyNode else { return }
     do {
-      let reply = try await askPeer(plan.leaseRequest.wire.serializedBytes(), standby, plan)
+      let reply = try await askPeer(request(for: plan).serializedBytes(), standby, plan)
       let answer = LeaseAnswer(wire: try Warren_V1_LeaseAnswer(serializedBytes: reply))
       table.take(answer, to: plan.leaseRequest, from: .standby(standby), in: round)
       wakeups.send()
     } catch {
       logger.debug("lease.standby-silent", metadata: ["node": "\(standby)", "error": "\(error)"])
     }
+  }
+
+  private func request(for plan: StandbyPlan) -> Warren_V1_LeaseRequest {
+    var request = plan.leaseRequest.wire
+    request.shuttingDown = isShuttingDown
+    if let startedAt { request.startedAt = startedAt.wire }
+    return request
+  }
+
+  /// Gives the lease back. Call it only if the standby has all writes, and this daemon starts no writer again.
+  package func giveBack(_ plan: StandbyPlan) async throws {
+    // With an older plan in its journal, the next daemon would ask a former standby's node for a lease.
+    guard let standby = plan.standbyNode, await journal.leaseTerms(ofGroup: plan.id) == plan.group.leaseTerms else {
+      return
+    }
+    var request = request(for: plan)
+    request.returnedGeneration = plan.generation
+    _ = try await askPeer(request.serializedBytes(), standby, plan)
+    logger.notice("lease.given-back", metadata: ["group": "\(plan.id)"])
   }
 
   /// The containers that a lease may apply to.
@@ -239,7 +286,31 @@ extension LeaseReconciler {
     return goals
   }
 
+  /// Renews the kill timers from the leases, and removes those that are no longer needed. Any other timer runs out.
+  private func followKillTimers() async {
+    let hasLeases = !table.isEmpty
+    for (id, container) in containers where hasLeases || container.killTimer != nil || container.mayHaveOldTimer {
+      let verdict = table.verdict(on: container.value.task, now: stopwatch.elapsed)
+      var start: Duration?
+      if case .open(let leaseStart) = verdict.fence {
+        start = verdict.needsKillTimer ? leaseStart : nil
+      } else if verdict.fence != .absent || !isRestored {
+        continue
+      }
+      guard start != container.killTimer || container.mayHaveOldTimer else { continue }
+      do {
+        // The uptime is read first, so that a delay makes the deadline earlier.
+        try await setKillTimer(id, start.map { NodeTime.now.uptime + ($0 + LeaseTable.killDelay - stopwatch.elapsed) })
+        containers[id]?.killTimer = start
+        containers[id]?.mayHaveOldTimer = false
+      } catch {
+        containers[id]?.killTimerFailure = WarrenError.message(of: error)
+      }
+    }
+  }
+
   private func enforce() async {
+    await followKillTimers()
     await fences.follow(goals, others: isRestored ? .absent : .unchanged)
     for (id, container) in candidates {
       let task = container.value.task

@@ -12,7 +12,17 @@ struct LeaseTable {
         || plan.volumes.contains { !$0.path.isEmpty && use.path.hasPrefix($0.path + "/") }
     }
 
-    func covers(_ task: ClusterTask) -> Bool { task.dataBindings.contains { covers(LeasedData(task.id, $0)) } }
+    func covers(_ task: ClusterTask) -> Bool {
+      task.dataBindings.contains { covers(LeasedData(task.id, $0)) && !exempts($0, of: task) }
+    }
+
+    /// Whether the task uses shared storage from any node, and so needs no lease for it.
+    func exempts(_ binding: VolumeBinding, of task: ClusterTask) -> Bool {
+      plan.volumes.contains { $0.id == binding.volumeID && $0.isSpread(for: task.serviceName) }
+    }
+
+    /// Whether the writers reach their data through the node's own mounts, which no fence covers.
+    var killsWriters: Bool { holder.terms.isAutomatic && plan.volumes.contains { $0.shared != nil } }
   }
 
   struct Verdict {
@@ -20,7 +30,15 @@ struct LeaseTable {
     var fence = FenceGoal.absent
     /// The reason why a container has to wait; nil when it may start.
     var reasonToWait: String?
+    /// Whether the container has to be killed when its lease ends.
+    var needsKillTimer = false
   }
+
+  /// How long after a lease was requested its kill timer fires. The rest of the lease is for writes that are under way.
+  static let killDelay = LeaseTerms.duration - .milliseconds(500)
+  /// How much earlier than its lease a container with a kill timer is stopped. It is more than one round, so that the
+  /// daemon acts before the timer, and the task does not count as crashed.
+  private static let stopMargin = Duration.seconds(3)
 
   private let node: NodeID
   /// The leases of the groups whose primary is this node.
@@ -59,7 +77,7 @@ struct LeaseTable {
   }
 
   mutating func note(_ task: ClusterTask) {
-    let uses = task.dataBindings.map { LeasedData(task.id, $0) }.filter { isCovered($0) }
+    let uses = bindings(of: task).map { LeasedData(task.id, $0) }.filter { isCovered($0) }
     leased.formUnion(uses)
   }
 
@@ -96,10 +114,10 @@ struct LeaseTable {
   }
 
   func verdict(on task: ClusterTask, now: Duration) -> Verdict {
-    let verdicts = task.dataBindings.flatMap { binding -> [Verdict] in
+    let verdicts = bindings(of: task).flatMap { binding -> [Verdict] in
       let name = binding.path.isEmpty ? "volume \(binding.name)" : binding.path
       let use = LeasedData(task.id, binding)
-      let held = leases.values.filter { $0.covers(use) }.map { Self.verdict(of: $0.holder, on: name, now: now) }
+      let held = leases.values.filter { $0.covers(use) }.map { Self.verdict(of: $0, on: name, now: now) }
       guard held.isEmpty, leased.contains(use) else { return held }
       if superseded.contains(use) { return [Self.supersededVerdict(name)] }
       return [
@@ -107,12 +125,19 @@ struct LeaseTable {
       ]
     }
     return Verdict(
-      fence: verdicts.map(\.fence).min() ?? .absent, reasonToWait: verdicts.compactMap(\.reasonToWait).min())
+      fence: verdicts.map(\.fence).min() ?? .absent, reasonToWait: verdicts.compactMap(\.reasonToWait).min(),
+      needsKillTimer: verdicts.contains(where: \.needsKillTimer))
   }
 
-  private static func verdict(of holder: LeaseHolder, on name: String, now: Duration) -> Verdict {
+  private func bindings(of task: ClusterTask) -> [VolumeBinding] {
+    task.dataBindings.filter { binding in !leases.values.contains { $0.exempts(binding, of: task) } }
+  }
+
+  private static func verdict(of lease: Lease, on name: String, now: Duration) -> Verdict {
+    let holder = lease.holder
     if holder.isSuperseded { return supersededVerdict(name) }
-    var verdict = Verdict()
+    var verdict = Verdict(needsKillTimer: lease.killsWriters)
+    let now = lease.killsWriters ? now + stopMargin : now
     if holder.terms.isAutomatic { verdict.fence = holder.leaseStart.map { .open(from: $0) } ?? .unchanged }
     if holder.mustStop(now: now) { verdict.fence = .closed }
     if holder.mayStart(now: now) { return verdict }

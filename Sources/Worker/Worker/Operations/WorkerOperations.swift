@@ -173,6 +173,15 @@ package struct WorkerOperations: NodeOperations {
     await WatchedDisk.find(own: directories(), paths: agent.tasks.writersByPath(in: volumes.directories))
   }
 
+  /// The directory of the node's volumes, and the services that write to them. It reads no disk.
+  package func volumeWriters() async -> (directory: String, writers: Set<String>) {
+    let writers = await agent.latestTasks.filter { task in
+      !task.status.state.isTerminal
+        && task.volumes.contains { $0.options.isEmpty && task.spec.container.mount(at: $0.target)?.readOnly != true }
+    }
+    return (volumes.directories.root, Set(writers.map(\.serviceName)))
+  }
+
   /// Reserves disk space for the journal and containerd, so that tasks can still be stopped and removed on a full disk.
   package func renewReserve() async throws {
     await runtime.renewReserve()
@@ -223,6 +232,8 @@ package struct WorkerOperations: NodeOperations {
     return data
   }
 
+  package func probeMounts(_ query: MountQuery) async -> [String: NodeMount] { await paths.mounts.answer(query) }
+
   package func checksum(ofVolume data: String) async throws -> String { try await volumes.directories.checksum(data) }
 
   package func deleteVolume(_ data: String) async throws {
@@ -244,6 +255,22 @@ package struct WorkerOperations: NodeOperations {
   /// Returns the images of all containers and tasks on this node. A task without a container may soon need its image.
   private func imagesInUse() async throws -> Set<String> {
     try await runtime.imagesInUse().union(await agent.images)
+  }
+}
+
+// MARK: Spare images
+
+extension WorkerOperations {
+  package func pullSpare(_ reference: String, login: RegistryLogin?) async throws -> Bool {
+    try await runtime.client.whileAnswering { try await runtime.images.pullSpare(reference, login: login) }
+  }
+
+  package func loadSpare(_ archive: AsyncThrowingStream<[UInt8], any Error>, isPulled: Bool) async throws {
+    try await runtime.client.whileAnswering { try await runtime.images.loadSpare(archive, isPulled: isPulled) }
+  }
+
+  package func exportPulledImage(_ reference: String) async throws -> AsyncThrowingStream<[UInt8], any Error> {
+    try await runtime.client.whileAnswering { try await runtime.images.exportPulled(reference) }
   }
 }
 

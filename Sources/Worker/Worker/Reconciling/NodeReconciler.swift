@@ -44,8 +44,12 @@ package protocol NodeReconciler: Sendable {
   /// Adds this reconciler's facts to the node description that is reported to the managers.
   func describe(_ node: NodeDescription) async -> NodeDescription
 
+  /// Called when the machine begins to shut down, before its containers stop.
+  func expectShutdown() async
+
   /// Called when the machine is shutting down, after its containers have stopped. The network is still up.
-  func shutDown() async
+  /// - Parameter isIdle: asks the runtime whether no container runs. One may have failed to stop.
+  func shutDown(isIdle: @escaping @Sendable () async -> Bool) async
 
   /// Cleans up a node that has left the cluster, after its last container is gone.
   func leave() async
@@ -66,6 +70,7 @@ extension NodeReconciler {
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws {}
   package func describe(_ node: NodeDescription) async -> NodeDescription { node }
   package func login(for image: String) async -> RegistryLogin? { nil }
-  package func shutDown() async {}
+  package func expectShutdown() async {}
+  package func shutDown(isIdle: @escaping @Sendable () async -> Bool) async {}
   package func leave() async {}
 }

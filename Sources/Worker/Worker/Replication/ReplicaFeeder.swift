@@ -97,8 +97,10 @@ actor ReplicaFeeder {
   func checkDisks() async {
     for plan in groups.values.map(\.plan) where !plan.isTemporary {
       var unwritable: Set<String> = []
-      for volume in plan.volumes where await store.copies.isUnwritable(volume.dataID, hostPath: volume.hostPath) {
-        unwritable.insert(volume.dataID)
+      for volume in plan.volumes where volume.shared == nil {
+        if await store.copies.isUnwritable(volume.dataID, hostPath: volume.hostPath) {
+          unwritable.insert(volume.dataID)
+        }
       }
       groups[plan.id]?.status.unwritableDataIDs = unwritable
     }
@@ -119,19 +121,23 @@ actor ReplicaFeeder {
   }
 
   /// Sends the latest data to the standbys at shutdown, after the containers stop, so that a failover loses nothing.
-  func sendLastCopies() async {
+  /// - Parameter afterCopy: called for each plan whose copy has succeeded.
+  func sendLastCopies(afterCopy: @escaping @Sendable (StandbyPlan) async throws -> Void) async {
     await withDiscardingTaskGroup { tasks in
-      for plan in scheduled.map(\.plan) { tasks.addTask { await self.sendLastCopy(plan) } }
+      for plan in scheduled.map(\.plan) { tasks.addTask { await self.sendLastCopy(plan, afterCopy) } }
     }
   }
 
-  private func sendLastCopy(_ plan: StandbyPlan) async {
+  private func sendLastCopy(_ plan: StandbyPlan, _ afterCopy: @escaping @Sendable (StandbyPlan) async throws -> Void)
+    async
+  {
     do {
       // Send from a point-in-time copy, which is consistent even if a container failed to stop.
-      _ = try await withDeadline(Self.shutdownLimit) {
-        try await self.jobs.run(plan.id, isPreemptible: false) {
+      try await withDeadline(Self.shutdownLimit) {
+        _ = try await self.jobs.run(plan.id, isPreemptible: false) {
           try await self.send(plan, .copy(maxFreeze: Self.finalFreeze), .init()) { _, _ in }
         }
+        try await afterCopy(plan)
       }
     } catch {
       logger.warning("replica.not-sent-at-shutdown", metadata: ["group": "\(plan.id)", "error": "\(error)"])

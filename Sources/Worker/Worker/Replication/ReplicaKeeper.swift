@@ -6,6 +6,7 @@ import VolumeStorage
 /// have a standby plan.
 actor ReplicaKeeper {
   private let store: ReplicaStore
+  private let probe: DiskProbe?
   private let logger: Logger
   private let jobs = GroupJobs()
   /// The plans in which this node is the current or the former standby.
@@ -15,7 +16,8 @@ actor ReplicaKeeper {
   /// The groups whose replica is on a file system that no longer accepts writes.
   private var unwritable: Set<String> = []
 
-  init(store: ReplicaStore, logger: Logger) {
+  init(store: ReplicaStore, probe: DiskProbe?, logger: Logger) {
+    self.probe = probe
     self.store = store
     self.logger = logger
   }
@@ -31,8 +33,13 @@ actor ReplicaKeeper {
   func statuses() -> [ReplicaStatus] {
     plans.map { id, plan in
       var status = ReplicaStatus(group: id)
-      if unwritable.contains(id) { status.unwritableDataIDs = plan.dataIDs }
+      if unwritable.contains(id) || probe?.isOwnDiskSuspect == true { status.unwritableDataIDs = plan.dataIDs }
       status.replica = try? store.directory(of: id).replica(at: .now)
+      // Such a replica only records that the primary has confirmed its fence. The data itself is never behind.
+      if plan.volumes.needNoCopy {
+        status.replica?.age = .zero
+        status.replica?.isAgeEstimated = false
+      }
       return status
     }
   }

@@ -86,7 +86,7 @@ struct ReplicaSender: Sendable {
 
   private func locate() async throws -> [String: OriginalData] {
     var originals: [String: OriginalData] = [:]
-    for volume in plan.volumes {
+    for volume in plan.volumes where volume.shared == nil {
       do { originals[volume.dataID] = try await source.locate(CopiedData(volume)) } catch let error as WarrenError {
         // Skip a missing volume that has never had data. This plan may be outdated, so the receiver checks that too.
         guard error.code == .dataLoss, !volume.hasData else { throw error }

@@ -12,6 +12,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   private let store: ReplicaStore
   private let feeder: ReplicaFeeder
   private let keeper: ReplicaKeeper
+  private let giveBack: @Sendable (StandbyPlan) async throws -> Void
   private let wakeUps = ChangeSignal()
   private let cleanUps = ChangeSignal()
   private var plans: [String: StandbyPlan] = [:]
@@ -19,19 +20,24 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   private var isWatchingDisks = false
   private var nextDiskCheck = Duration.zero
 
-  /// - Parameter isFenced: whether the containers that write to a plan's data are fenced; see `LeaseReconciler`.
+  /// - Parameters:
+  ///   - probe: tells whether this node's disks finish writes.
+  ///   - giveBack: gives a plan's lease back, after its final copy.
+  ///   - isFenced: whether the containers that write to a plan's data are fenced; see `LeaseReconciler`.
   package init(
-    volumes: VolumeReconciler, source: any ReplicaSource, peers: PeerChannel, logger: Logger,
+    volumes: VolumeReconciler, source: any ReplicaSource, peers: PeerChannel, probe: DiskProbe? = nil, logger: Logger,
+    giveBack: @escaping @Sendable (StandbyPlan) async throws -> Void = { _ in },
     isFenced: @escaping @Sendable (StandbyPlan) async -> Bool
   ) {
     let store = ReplicaStore(directories: volumes.mounter.directories, copies: volumes.copies)
-    let keeper = ReplicaKeeper(store: store, logger: logger)
+    let keeper = ReplicaKeeper(store: store, probe: probe, logger: logger)
     feeder = ReplicaFeeder(source: source, store: store, logger: logger) {
       ReplicaSender(plan: $0, peers: peers, source: source, store: store, isFenced: isFenced, report: $1)
     }
     node = peers.node
     self.store = store
     self.keeper = keeper
+    self.giveBack = giveBack
     peers.serve(.replication) { try await keeper.serve($0, from: $1, $2) }
     peers.serve(.files) { group, _, connection in await keeper.accept(connection, for: group) }
   }
@@ -60,7 +66,12 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
 
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async { cleanUps.send() }
 
-  package func shutDown() async { await feeder.sendLastCopies() }
+  package func shutDown(isIdle: @escaping @Sendable () async -> Bool) async {
+    let wasIdle = await plans.isEmpty ? false : isIdle()
+    await feeder.sendLastCopies { [giveBack] plan in
+      if wasIdle, await isIdle() { try await giveBack(plan) }
+    }
+  }
 
   package func leave() async {
     await take(.complete([]))

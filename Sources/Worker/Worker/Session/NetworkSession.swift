@@ -28,6 +28,8 @@ package actor NetworkSession: ManagerSession {
   private var operations: (any NodeOperations)?
   private var directory: ManagerDirectory
   private var hasLoaded = false
+  /// The latest write of the list of managers.
+  private var saving: Task<Void, Never>?
   /// The highest `Cluster.founder` seen so far. It identifies the newest Raft group, after a recovery or a restore.
   private var founder: UInt64 = 0
   private var link: ManagerLink?
@@ -246,9 +248,20 @@ package actor NetworkSession: ManagerSession {
     guard directory.learn(list) else { return }
     logger.info(
       "session.managers", metadata: ["managers": "\(directory.learned.map(\.address).joined(separator: " "))"])
-    do { try await journal.save(managers: directory.learned) } catch {
-      logger.warning("session.managers-not-kept", metadata: ["error": "\(error)"])
+    // Wait only briefly: the session has to go on while the disk is stalled, so that the node can report that.
+    let save = Task { [before = saving] in
+      await before?.value
+      do { try await journal.save(managers: directory.learned) } catch {
+        logger.warning("session.managers-not-kept", metadata: ["error": "\(error)"])
+      }
     }
+    saving = save
+    let (ends, sink) = AsyncStream.makeStream(of: Never.self)
+    Task {
+      await save.value
+      sink.finish()
+    }
+    try? await withDeadline(.milliseconds(500)) { for await _ in ends {} }
   }
 }
 

@@ -123,6 +123,11 @@ struct OperationServer: Sendable {
       try await writer.write(.with { $0.promoted = replica.wire })
     case .listImages:
       try await write(try await operations.listImages(), writer)
+    case .loadImages(let load) where load.spare:
+      try await operations.loadSpare(Self.archive(try await Self.first(inputs)), isPulled: load.pulled)
+    case .pullSpare(let reference):
+      let answer = try await operations.pullSpare(reference, login: login)
+      try await writer.write(.with { $0.hasSpare_p = answer })
     case .loadImages:
       try await write(try await operations.loadImages(Self.archive(try await Self.first(inputs))), writer)
     case .findLayer(let digest):
@@ -151,7 +156,8 @@ struct OperationServer: Sendable {
     case .guardReserve(let stack):
       try await operations.guardReserve(from: stack)
     case .exportImage(let image):
-      let archive = try await operations.exportImage(image.reference)
+      let archive =
+        try await image.pulled ? operations.exportPulledImage(image.reference) : operations.exportImage(image.reference)
       try await started(writer)
       for try await piece in archive { try await writer.write(.with { $0.archive = Data(piece) }) }
     case .pruneImages(let prune):
@@ -230,6 +236,9 @@ struct OperationServer: Sendable {
       for copy in try await operations.listTrash(withSizes: volume.sizes) {
         try await writer.write(.with { $0.volume = copy.wire })
       }
+    case .probeMounts(let query):
+      let mounts = try await operations.probeMounts(try MountQuery(wire: query))
+      try await writer.write(.with { $0.mounts.mounts = mounts.mapValues(\.wire) })
     case .surveyData(let survey):
       let data = try await operations.surveyData(paths: survey.paths)
       try await write(data, writer)

@@ -87,8 +87,12 @@ package struct ReconcilerList: NodeReconciler {
     return node
   }
 
-  package func shutDown() async {
-    for element in elements.reversed() { await element.shutDown() }
+  package func expectShutdown() async {
+    for element in elements { await element.expectShutdown() }
+  }
+
+  package func shutDown(isIdle: @escaping @Sendable () async -> Bool) async {
+    for element in elements.reversed() { await element.shutDown(isIdle: isIdle) }
   }
 
   package func leave() async {

@@ -1,4 +1,5 @@
 package import ClusterModel
+import FileCopy
 import NIOConcurrencyHelpers
 
 /// Samples the resource usage of the node's containers, and stores the history. Sampling also detects out-of-memory
@@ -61,9 +62,12 @@ package final class UsageRecorder: Sendable {
         .map { ($0.serviceName, $0.spec.limits.memoryBytes) }
       killedAt = killed.indexed(by: \.id).compactMapValues(\.status.lastExit?.at)
       if log != nil {
-        add(
-          sample, after: elapsed, kills: Dictionary(kills, uniquingKeysWith: max), disks: await node.directories(),
-          others: await node.disks().disks.filter { !$0.isOwn })
+        // A write to a stalled disk must not take one of the few threads that send heartbeats.
+        try await BlockingExecutor.run {
+          add(
+            sample, after: elapsed, kills: Dictionary(kills, uniquingKeysWith: max), disks: await node.directories(),
+            others: await node.disks().disks.filter { !$0.isOwn })
+        }
       }
       if forecastAt.map({ clock.now - $0 > Self.forecastInterval }) ?? true {
         forecastAt = clock.now

@@ -80,6 +80,7 @@ package struct VolumeReconciler: NodeReconciler {
     // Check all paths before creating any. A directory created where a disk is not mounted would hide the missing disk.
     for binding in task.paths + task.volumes {
       guard let path = binding.hostPath else { continue }
+      if let mount = binding.mount { try await paths.mounts.awaitMount(mount, at: path, progress: request.progress) }
       try await reportingDelay("waiting for the file system of \(path)", to: request.progress) {
         try await paths.check(binding, of: task)
       }

@@ -22,7 +22,7 @@ import WarrenProto
     options.docker_api_paths options.host_ipc options.host_pid options.live_paths options.oom_score_adjust
     options.post_start options.pre_stop options.privileged options.security_options options.sysctls
     placement.constraints standbys task.network task.network_aliases task.network_of task.networks task.ports
-    options.docker_logs options.log_tag
+    options.docker_logs options.log_tag default_standby disposable
     """
   /// The fields that change only what runs. `DeployerTests` covers the labels that are an exception.
   private static let allowed = """
@@ -34,7 +34,7 @@ import WarrenProto
     options.unset_env placement.max_per_node placement.spread replicated rollback schedule starts_after
     starts_after_completion starts_after_start task.dns_round_robin task.ignore_image_health task.image_check_timings
     task.limits task.liveness task.pids_limit task.pin task.readiness task.reservations task.restart update
-    options.log_driver image_updates no_copy restarts_with
+    options.log_driver image_updates no_copy restarts_with no_standby
     """
 
   private func paths(in message: String, _ schema: ProtoSchema) -> [[String]] {

@@ -36,7 +36,13 @@ import WarrenProto
     for seed: UInt64 in 1...30 {
       var random = RandomModel(seed: seed)
       let service = try known(random.service().wire)
-      let task = try known(random.task().wire)
+      var task = try known(random.task().wire)
+      // The source of a shared file system is closed, because it names the owner's server.
+      for list in [\Warren_V1_Task.volumes, \.paths] {
+        for index in task[keyPath: list].indices where task[keyPath: list][index].hasMount {
+          task[keyPath: list][index].mount.source = ""
+        }
+      }
       var node = try known(random.node().wire)
       // These fields are closed, because they name the images of all stacks, and the owner's checkouts.
       node.imageSupport = [:]

@@ -36,6 +36,7 @@ extension RandomModel {
     value.isMeshDown = bool()
     value.failedHelpers = texts()
     value.unfinishedTakeovers = texts()
+    value.isTakeoverRunning = bool()
     value.isFirewallClosed = bool()
     value.dockerCopies = texts()
     value.certificateExpiresAt = optional { $0.time() }

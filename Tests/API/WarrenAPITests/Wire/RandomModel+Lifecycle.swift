@@ -42,6 +42,7 @@ extension RandomModel {
     var value = ImageRecord(reference: text(), digests: Set(texts()), archiveBytes: Int64(int(0...1_000_000)))
     value.meta = meta()
     value.nodes = Set(texts().map { NodeID($0) })
+    value.layers = Set(texts())
     value.lastUser = text()
     value.origin = pick([.unknown, .local, .registry])
     value.originDigest = text()

@@ -39,6 +39,7 @@ extension RandomModel {
     if bool() {
       value.image = NodeImage(reference: text(), digest: text(), sizeBytes: Int64(count()), createdAt: time())
       value.image?.inUse = bool()
+      value.image?.isSpare = bool()
     }
     return value
   }

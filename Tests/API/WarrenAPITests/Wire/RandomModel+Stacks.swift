@@ -49,7 +49,11 @@ extension RandomModel {
     value.profiles = texts()
     value.ignoresUnsupported = bool()
     value.inputs = texts()
+    value.buildInputs = texts()
     value.variables = texts()
+    value.missingVariables = texts()
+    value.digests = [text(): text()]
+    value.formerCheckout = text()
     value.contentCommit = text()
     value.commit = text()
     value.isUnfinished = bool()
@@ -59,6 +63,9 @@ extension RandomModel {
       failure.subject = $0.text()
       failure.inputs = $0.texts()
       failure.since = $0.time()
+      failure.triedAt = $0.optional { $0.time() }
+      failure.isBeforeDeploy = $0.bool()
+      failure.isOfReading = $0.bool()
       return failure
     }
     return value
@@ -69,6 +76,7 @@ extension RandomModel {
     value.interval = optional { $0.duration() }
     value.rehearses = bool()
     value.wrapper = text()
+    value.stackWrappers = [text(): text()]
     value.problem = optional { Follower.Problem($0.text(), isOfFetch: $0.bool(), since: $0.time()) }
     return value
   }
@@ -156,6 +164,7 @@ extension RandomModel {
       request.dataTime = pick([nil, .epoch, Timestamp(seconds: 7)])
       request.isAutomatic = bool()
       request.emptyVolumes = texts()
+      request.isLossless = bool()
       return .failOver(request)
     case .importVolume: return .importVolume()
     case .deleteVolume: return .deleteVolume

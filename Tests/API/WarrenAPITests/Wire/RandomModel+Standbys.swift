@@ -31,7 +31,7 @@ extension RandomModel {
     value.formerMembers = [VolumeID(text()): text()]
     value.readyGeneration = optional { $0.uint64() }
     value.isReadyAtRest = bool()
-    value.fault = optional { PrimaryFault($0.pick([.disk, .runtime, .mesh]), since: $0.time()) }
+    value.fault = optional { PrimaryFault($0.pick([.disk, .runtime, .mesh, .shutdown]), since: $0.time()) }
     value.unknown = unknown()
     return value
   }

@@ -40,6 +40,13 @@ extension RandomModel {
     value.path = text()
     value.origin = optional { .init(project: $0.text(), path: $0.text()) }
     value.disposal = pick([nil, .trash, .delete])
+    value.shared = optional { random in
+      var shared = SharedStorage(mounts: ["n1": random.nodeMount()])
+      shared.unavailable = random.bool() ? ["n1"] : []
+      shared.spreadUsers = [random.text()]
+      shared.isMoving = random.bool()
+      return shared
+    }
     value.unknown = unknown()
     return value
   }
@@ -56,8 +63,12 @@ extension RandomModel {
     value.isNew = bool()
     value.isAnonymous = bool()
     value.note = optional { $0.keyNote() }
+    value.mount = optional { $0.nodeMount() }
+    value.isSpread = bool()
     return value
   }
+
+  mutating func nodeMount() -> NodeMount { NodeMount(point: text(), type: text(), source: text()) }
 
   mutating func dataKey() -> DataKey {
     DataKey(

@@ -46,90 +46,6 @@ struct RandomModel {
 }
 
 extension RandomModel {
-  mutating func cluster() -> Cluster {
-    var value = Cluster(id: ClusterID(text()))
-    value.meta = meta()
-    if bool() {
-      value.authority = AuthorityRecord(
-        roots: pick([[], [[1]], [[1, 2], []]]), links: pick([[], [[3]]]), sealedKey: pick([[], [0, 255]]))
-      value.authority?.unknown = unknown()
-    }
-    value.revoked = (0..<int(0...2)).map { _ in
-      var revoked = RevokedCertificate(serial: text(), subject: text(), expiresAt: time())
-      revoked.unknown = unknown()
-      return revoked
-    }
-    value.lastMemberID = uint64()
-    value.featureLevel = pick([.base, .current])
-    value.removedKeys = texts()
-    value.founder = uint64()
-    value.formerManagers = list { .init(node: NodeID($0.text()), memberID: $0.uint64(), raftAddress: $0.text()) }
-    value.restoration = optional { .init(from: $0.time(), at: $0.time()) }
-    value.range = optional { $0.range() }
-    value.requestedRange = optional { $0.range() }
-    value.verifiesData = bool()
-    if bool() { value.dataRecovery = dataRecovery() }
-    value.discardedVolumes = [text(): time()]
-    value.silences = list { AlertSilence(.init($0.text(), $0.text()), until: $0.time()) }
-    value.ingress = optional { $0.ingressSettings() }
-    value.hostClaims = uint64()
-    value.dashboard = optional { $0.dashboardSettings() }
-    value.disabledDashboard = optional { $0.dashboardSettings() }
-    value.privateAuthority = optional {
-      PrivateAuthority(certificate: $0.text(), sealedKey: Array($0.text().utf8), singleLabels: $0.texts())
-    }
-    value.contexts = list { ContextRecord(name: $0.text(), serial: $0.text(), expiresAt: $0.time()) }
-    value.unknown = unknown()
-    return value
-  }
-
-  mutating func node() -> ClusterNode {
-    var description = NodeDescription(
-      hostname: text(), os: text(), architecture: text(), resources: resources(), runtimeVersion: text(),
-      warrenVersion: text(), kernel: text())
-    description.featureLevel = pick([.base, .current])
-    description.underlay = optional { $0.underlay() }
-    description.floatingAddress = optional { $0.addressStatus() }
-    description.dataDirectory = text()
-    description.devices = optional { $0.devices() }
-    description.bootID = text()
-    description.outage = optional { $0.duration() }
-    description.ownPorts = list { model in
-      var own = OwnPort(model.pick(OwnPort.Use.allCases), port: model.port(), secondPort: model.port())
-      own.isYielded = model.bool()
-      return own
-    }
-    description.unknown = unknown()
-    var value = ClusterNode(
-      id: NodeID(text()), roles: pick([[], [.worker], [.manager], [.manager, .worker]]), description: description)
-    value.meta = meta()
-    value.labels = labels()
-    value.availability = pick([.active, .drain])
-    value.drainDeadline = pick([nil, time()])
-    value.state = pick([.ready, .down])
-    value.message = text()
-    value.apiAddress = text()
-    value.runtimeProblem = text()
-    value.keys = texts()
-    value.downAt = pick([nil, time()])
-    value.keysSince = pick([nil, time()])
-    value.drainedByAdministrator = pick([false, true])
-    value.orderedRestart = optional { OrderedRestart($0.pick([.roleChange, .upgrade, .reboot]), deadline: $0.time()) }
-    value.memberID = uint64()
-    value.raftAddress = text()
-    value.diskPressure = text()
-    value.faults = optional { $0.nodeFaults() }
-    value.authority = text()
-    value.leaving = bool()
-    value.forced = bool()
-    value.blocks = list { $0.subnet() }
-    value.imageSupport = labels().mapValues(\.isEmpty)
-    value.followers = list { $0.follower() }
-    value.relayLane = optional { $0.int(ClusterRange.laneNumbers) }
-    value.unknown = unknown()
-    return value
-  }
-
   mutating func container() -> ContainerSpec {
     var value = ContainerSpec(image: text())
     value.entrypoint = pick([nil, [], ["sh", "-c", text()]])
@@ -251,9 +167,12 @@ extension RandomModel {
     spec.https = list { $0.httpsName() }
     spec.http = list { $0.httpsName() }
     spec.usesGRPC = bool()
+    spec.isDisposable = bool()
     spec.imageUpdates = optional { $0.imageUpdatePolicy() }
     spec.backups[text()] = optional { $0.backupPolicy() }
     spec.standbys[text()] = optional { $0.standbyPolicy() }
+    spec.defaultStandby = optional { $0.standbyPolicy() }
+    spec.declinedStandbys = Set(texts())
     spec.unknown = unknown()
     var value = ClusterService(id: ServiceID(text()), spec: spec)
     value.meta = meta()
@@ -264,6 +183,7 @@ extension RandomModel {
     value.appliedControl = control()
     value.scheduleState = scheduleState()
     value.portNode = optional { _ in NodeID("n1") }
+    value.spareImageNode = optional { _ in NodeID("n2") }
     value.pulledDigest = text()
     for _ in 0..<int(0...2) { value.imageDigests[uint64()] = text() }
     for _ in 0..<int(0...2) { value.pins[count()] = NodeID(text()) }
@@ -304,6 +224,7 @@ extension RandomModel {
     value.isPausedByFailure = bool()
     value.isRolledBackByFailure = bool()
     value.isRebalance = bool()
+    value.isAutomatic = bool()
     value.patience = pick([.zero, .seconds(180)])
     value.promotedAt = pick([nil, time()])
     value.lastLines = texts()
@@ -362,6 +283,7 @@ extension RandomModel {
     value.isStandby = bool()
     value.retiredAt = pick([nil, time()])
     value.supersededBy = uint64()
+    value.hasFailedOnNode = bool()
     value.runningSince = optional { $0.time() }
     value.crashes = optional { $0.crashStreak() }
     value.imageDigest = text()

@@ -52,7 +52,8 @@ struct WireRoundTripTests {
   /// The fields that no model holds.
   private static let exempt: Set = [
     // Only the API's responses or the CLI fill in these fields.
-    "Node.clock_problem", "Node.network_problem", "Service.tally", "Service.waiting_for", "Secret.services",
+    "Node.reserved", "Node.clock_problem", "Node.network_problem", "Service.tally", "Service.waiting_for",
+    "Secret.services",
     "Network.services", "Network.range", "Volume.services", "Volume.size_bytes", "Volume.unknown", "Volume.missing",
     "Usage.name", "Usage.cpu_percent", "Usage.tasks", "Image.recorded_at", "Image.is_local", "Stack.data_places",
     "Volume.last_backup_at", "Service.image_check", "Service.state", "Volume.standby_status",

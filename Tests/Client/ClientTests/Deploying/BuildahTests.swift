@@ -1,3 +1,4 @@
+import ClusterModel
 import Foundation
 import OCI
 import RegistryHosts
@@ -80,6 +81,30 @@ struct BuildahTests {
     let dockerfile = Dockerfile(text, arguments: [:])
     #expect(dockerfile.features.map { "\($0.line) \($0.feature)" } == ["3 heredoc", "6 link"])
     #expect(dockerfile.bases.map(\.repository) == ["library/a"])
+  }
+
+  @Test func aStepMayChangeAVolumeOfItsStageOrOfWhatThatIsBuiltOn() throws {
+    let volumes = [try ImageReference("db"): ["/var/db"]]
+    func line(_ text: String) -> Int? { Dockerfile(text, arguments: [:]).firstStepInVolume(ofBases: volumes)?.line }
+    #expect(line("FROM a\nRUN make\nVOLUME /data\nCOPY f /data\nRUN ./set-up") == 5)
+    #expect(line("FROM a AS one\nVOLUME /data\nFROM b\nRUN make\nFROM one\nRUN make") == 6)
+    #expect(line("FROM db\nRUN make\nRUN chown app /var/db") == 3)
+    #expect(line("FROM a\nRUN chown app /data /var/db\nVOLUME /data") == nil)
+  }
+
+  @Test(arguments: [
+    ("Error: initializing source docker://user/app:1: reading manifest 1: unauthorized: authentication required", true),
+    ("Error: initializing source docker://ghcr.io/a/b:1: invalid status code from registry 403 (Forbidden)", true),
+    ("ERROR: failed to resolve source metadata for r.test/a:1: unexpected status: 401 Unauthorized", true),
+    ("pull access denied for user/app, repository does not exist or may require 'docker login'", true),
+    ("Error: initializing source docker://user/app:2: reading manifest 2: manifest unknown", true),
+    ("test_login: expected 200, got 401 Unauthorized", false),
+    ("mkdir: /data: permission denied", false),
+  ])
+  func onlyARegistrysRefusalOfABaseIsAnOutage(line: String, isOutage: Bool) {
+    var outage = BuildOutage()
+    outage.read(line[...])
+    #expect((outage.explaining(WarrenError(.failedPrecondition, "failed")).reason == .outage) == isOutage)
   }
 
   @Test func aLogYieldsTheLastImageOfEachStageAndARefusingRegistry() {

@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import NIOCore
 import RegistryHosts
 import Testing
 
@@ -64,21 +65,25 @@ struct DockerRemovalTests {
     }
   }
 
-  @Test func `Docker's mirrors and insecure registries become files that Warren reads`() throws {
+  @Test func `Docker's mirrors and insecure registries become files that Warren reads`() async throws {
     let etc = "\(FileManager.default.temporaryDirectory.path)/warren-etc-\(UUID())"
     defer { try? FileManager.default.removeItem(atPath: etc) }
     let info = #"""
       {"HttpsProxy": "http://proxy:3128", "RegistryConfig": {"Mirrors": ["https://mirror.test/"],
-        "InsecureRegistryCIDRs": ["127.0.0.0/8", "10.0.0.0/8"],
+        "InsecureRegistryCIDRs": ["127.0.0.0/8", "10.0.0.0/8", "fd00::/8"],
         "IndexConfigs": {"docker.io": {"Secure": true}, "nas:5000": {"Secure": false}}}}
       """#
-    let images = ["10.0.0.2:5000/app", "127.0.0.1:5000/app", "192.0.2.1/app"]
-    let access = RegistryAccess(info: try DockerObject(json: Array(info.utf8)), images: images, etc: etc)
-    #expect(access.lines.count == 3 && access.proxyAdvice?.contains("HTTPS_PROXY=http://proxy:3128") == true)
+    let images = ["10.0.0.2:5000", "127.0.0.1:5000", "192.0.2.1", "four.test", "six.test", "far.test", "gone.test"]
+    let addresses = ["four.test": "10.1.2.3", "six.test": "fd00::1", "far.test": "11.0.0.1"]
+    let access = await RegistryAccess(
+      info: try DockerObject(json: Array(info.utf8)), images: images.map { "\($0)/app" }, etc: etc
+    ) { host in [try? SocketAddress(ipAddress: addresses[host] ?? host, port: 0)].compactMap(\.self) }
+    try #require(access.lines.count == 5 && access.advice.count == 2)
+    #expect(access.advice[0].contains("gone.test") && access.advice[1].contains("HTTPS_PROXY=http://proxy:3128"))
     try access.write()
     #expect(access.lines.isEmpty)
     let hosts = HostDirectories(["\(etc)/containerd/certs.d"])
-    for registry in ["nas:5000", "10.0.0.2:5000"] {
+    for registry in ["nas:5000", "10.0.0.2:5000", "four.test", "six.test"] {
       #expect(try hosts.endpoints(for: registry).map(\.scheme) == [.https, .http])
     }
     #expect(try hosts.endpoints(for: "docker.io").map(\.authority) == ["mirror.test", "registry-1.docker.io"])

@@ -49,6 +49,46 @@ import Testing
   }
 }
 
+extension FollowStepTests {
+  @Test mutating func aRevertOfACommitThatWasNeverDeployedDeploysNothing() {
+    facts.source.failure = FollowFailure(.failed, commit: "b2", reason: "")
+    facts.changedSinceFailure = ["/srv/shop/conf/site"]
+    #expect(FollowStep(facts) == .deploy(changed: []))
+    facts.source.failure?.isBeforeDeploy = true
+    #expect(FollowStep(facts) == .unchanged)
+  }
+
+  @Test mutating func theDelayAfterAnOutageGrowsToAnHour() {
+    var failure = FollowFailure(.outage, commit: "b2", reason: "")
+    facts.changed = ["/srv/shop/compose.yaml"]
+    var attempts: [Int] = []
+    for minutes in stride(from: 0, through: 300, by: 5) {
+      facts.source.failure = failure
+      facts.now = failure.since + .seconds(60 * minutes)
+      if FollowStep(facts) == .delayed(failure) { continue }
+      failure.triedAt = facts.now
+      attempts.append(minutes)
+    }
+    #expect(attempts == [0, 5, 10, 15, 25, 40, 60, 90, 135, 195, 255])
+    facts.changedSinceFailure = facts.changed
+    #expect(FollowStep(facts) == .deploy(changed: facts.changed))
+  }
+
+  @Test func stacksAreJudgedTogetherIfTheyUseOneChangedFile() {
+    let inputs = [
+      "a": ["/srv/x"], "b": ["/srv/x", "/srv/y"], "c": ["/srv/y/file"], "d": ["/srv/z"], "built": ["/srv"],
+    ]
+    let stacks = inputs.map { name, inputs in
+      var source = facts.source
+      source.inputs = inputs
+      source.buildInputs = name == "built" ? inputs : []
+      return FollowSite.Stack(name: name, source: source, hold: "", updateID: "")
+    }
+    let groups = StackGroups.groups(of: stacks, changing: ["/srv/x", "/srv/y/file", "/srv/z"])
+    #expect(Set(groups.map { $0.stacks.map(\.name).sorted() }) == [["a", "b", "c"], ["d"], ["built"]])
+  }
+}
+
 @Suite struct FollowTextTests {
   private let command = FollowOptions(rehearses: true, wrapper: #"env "A=1%" $B"#, client: ClientSettings())
     .command(for: "/srv/my apps", program: "/usr/bin/warren")

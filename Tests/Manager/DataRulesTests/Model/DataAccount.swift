@@ -60,10 +60,11 @@ struct DataAccount {
   /// choice. The only effect is that a slot's first mount need not join the other slots' directory.
   var splitPaths: Set<DataName> = []
 
+  /// Leaves out the mounts of the shared file system, which `SharedJudge` follows.
   /// - Parameter node: the node of the task, if the service is global.
   func uses(of task: TaskSpec, service: String, slot: Int, node: NodeID?) -> [DataUse] {
     let own = slot > 0 ? "\(service).\(slot)" : "\(service).\(node ?? "")"
-    var uses = task.container.mounts.filter { !$0.isAnonymousVolume }.map { mount in
+    var uses = task.container.mounts.filter { !$0.isAnonymousVolume && !$0.source.isOnShare }.map { mount in
       if let path = task.variable(mount.target.dropFirst()) {
         let name = DataName(kind: .relative, scope: task.variable("stack") ?? "", text: path)
         return DataUse(name: name, target: mount.target, isWritten: !mount.readOnly)

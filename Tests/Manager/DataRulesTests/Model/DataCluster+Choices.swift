@@ -152,7 +152,7 @@ extension DataFile {
     service.spreads = !spec.task.placement.spread.isEmpty
     service.mounts = spec.task.container.mounts.filter { !$0.target.dropFirst().contains("/") }.map { mount in
       if let path = spec.task.variable(mount.target.dropFirst()) ?? mount.dataPath {
-        return mount.readOnly ? .reads(path) : .path(path)
+        return mount.readOnly ? .reads(path) : path.isOnShare && !mount.createsSource ? .expects(path) : .path(path)
       }
       if mount.source.hasSuffix("device") { return .bindVolume("device") }
       if mount.source.hasPrefix(prefix) { return .volume(String(mount.source.dropFirst(prefix.count))) }

@@ -34,12 +34,13 @@ extension DataCluster {
     guard let target = reach(plan.target), !plan.isSwitchover || hasFiles(plan.volumes) else { throw Self.unreachable }
     let request = try plan.request(with: target.replicas[plan.group.id].map { ReplicaReading($0, askedAt: now) })
     let id = try update { try FailoverPlan.start(request, of: volume.name, in: &$0) }
-    let promoted = (plan.isSwitchover ? try lock(plan.volumes) : plan.volumes).map {
+    let promoted = (plan.isSwitchover ? try lock(plan.volumes) : plan.volumes).filter { $0.shared == nil }.map {
       PromotedData(
         old: $0, node: target.id, dataID: $0.transfer?.dataID ?? (newID() as VolumeID).rawValue, isFile: false)
     }
     let change = FailoverSwitch(id: id, group: plan.group, target: target.id, promoted: promoted, now: now)
     try update { try change.apply(in: &$0) }
+    if !plan.isSwitchover { judge.shared.noteOverride(on: plan.group.primary) }
     for data in promoted { store(data.record, as: data.dataID, on: target) }
     try finish(id, replacing: promoted.map(\.old), warnings: [])
   }
@@ -88,7 +89,7 @@ extension DataCluster {
   }
 
   private func hasFiles(_ records: [ClusterVolume]) -> Bool {
-    records.allSatisfy { reach($0.nodeID)?.disk.state(of: $0.directory) ?? .missing != .missing }
+    records.allSatisfy { reach($0.nodeID)?[holding: $0.directory].state(of: $0.directory) ?? .missing != .missing }
   }
 
   private func finish(_ id: OperationID, replacing records: [ClusterVolume], warnings: [Finding]) throws {

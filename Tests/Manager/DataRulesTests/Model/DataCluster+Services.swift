@@ -22,10 +22,11 @@ extension DataCluster {
     guard let stack = file.stack else { return try createOrUpdate(specs[0], on: local?.id) }
     var request = file.request(prunes: prunes)
     request.localNodeID = local?.id.rawValue ?? ""
-    for spec in specs {
+    for (service, spec) in zip(file.services, specs) {
       var change = Warren_V1_ServiceChange()
       change.version = view.service(named: spec.name)?.meta.version ?? 0
       change.spec = spec.wire
+      change.spreadsReplicas = service.hasDeployReplicas && service.replicas ?? 1 > 1
       if view.supports(.dataRecords) {
         change.relativeMounts = relativeMounts(of: spec, on: local, usesLocal: renews)
       } else {

@@ -3,6 +3,7 @@ import ClusterModel
 @testable import ClusterStore
 @testable import DataRules
 @testable import ManagerTestKit
+@testable import Orchestration
 
 /// The commands on volumes. Each does what its handler in `ManagerAPI` does.
 extension DataCluster {
@@ -63,7 +64,7 @@ extension DataCluster {
   /// Models `volume adopt NODE:PATH`.
   func choose(_ choice: PathChoice, on number: Int) throws {
     trace.append("#   chooses machine \(number) for \(choice.path) of \(choice.service).\(choice.slot)")
-    if machine(number).disk.unmounted == nil { machine(number).disk.make(choice.path) }
+    if machine(number).disk.unmounted == nil { machine(number)[holding: choice.path].make(choice.path) }
     try update { _ = try choice.choose(machine(number).id, survey([choice.path]), now: now, in: &$0) }
     judge.noteChoice(of: choice)
   }
@@ -74,6 +75,7 @@ extension DataCluster {
     while true {
       do { return try command() } catch let error as WarrenError {
         guard let choice = error.cause as? PathChoice else { throw error }
+        try judge.shared.checkQuestion(about: choice.path)
         guard asked.insert("\(choice.path) \(choice.service) \(choice.slot)").inserted else {
           throw DataViolation(.progress, "a choice does not end the refusal: \(error)")
         }
@@ -94,6 +96,8 @@ extension DataCluster {
       let directory = volume.directory
       try judge.checkRelease(of: directory, on: node, before, findings)
       judge.noteChoice(of: volume)
+      judge.shared.noteOverride(on: node)
+      if view.volume(volume.id) == nil { judge.shared.noteGivenUp(directory) }
       judge.noteGivenUp(volume.name, at: directory, on: node)
       return findings
     }
@@ -108,7 +112,10 @@ extension DataCluster {
       throw WarrenError(.failedPrecondition, "the data of \(volume.name) is not on its node")
     }
     judge.noteOutage(of: source)
-    for volume in try lock(plan.volumes) {
+    let locked = try lock(plan.volumes + plan.shared)
+    var disposed: [DataLocation] = []
+    var copied: Set<VolumeID> = []
+    for volume in locked where volume.shared == nil {
       let hasData = source.disk.copy(volume.dataID) != nil
       if hasData, let new = volume.transfer?.dataID {
         store(volume, as: new, on: target)
@@ -118,9 +125,19 @@ extension DataCluster {
           judge.noteOriginal(of: marker, at: directory, on: source)
         }
       }
-      try update { try VolumeLocks.switchToCopy(of: volume, on: target.id, hasData: hasData, now: now, in: &$0) }
-      if let location = volume.location(toTrash: volume.hasData, now: now) { dispose(of: location) }
+      if hasData { copied.insert(volume.id) }
+      if let location = volume.location(toTrash: volume.hasData, now: now) { disposed.append(location) }
     }
+    try update { transaction in
+      let graph = DataGraph(transaction.view)
+      for volume in locked where volume.shared == nil {
+        let hasData = copied.contains(volume.id)
+        try VolumeLocks.switchToCopy(of: volume, on: target.id, hasData: hasData, now: now, in: &transaction)
+      }
+      guard let shared = locked.first(where: { $0.shared != nil }) else { return }
+      try WriterGroup(of: shared, graph: graph, in: transaction.view).move(to: target.id, now: now, in: &transaction)
+    }
+    for location in disposed { dispose(of: location) }
   }
 
   /// Imports an archive that holds a new marker. Time passes until the volume's users have stopped.

@@ -33,13 +33,20 @@ final class DataCluster {
   var picked = ""
   /// Each start of a container, with its node and its markers.
   private(set) var starts: [String] = []
+  var missedMounts: Set<SharedStorageLoops.NodePath> = []
+  /// The last inspection, with all that it depends on.
+  var inspection: (inputs: [AnyHashable], result: Inspection)?
+  let calls = ModelCalls()
   private var agenda = Agenda()
   private var random = SeededGenerator(seed: 1)
 
   /// - Parameter isOld: makes the manager one of release 0.2.0, until `upgrade` is called.
   init(machines count: Int = 2, isOld: Bool = false, bug: SeededDataBug? = nil) throws {
     self.bug = bug
-    machines = (1...count).map { ModelMachine(number: $0, bug: bug) }
+    let share = ModelShare()
+    share.disk.make(ModelShare.paths[0], marker: 0)
+    share.disk.make(ModelShare.paths[1])
+    machines = (1...count).map { ModelMachine(number: $0, share: share, bug: bug) }
     judge = DataJudge(machines: machines)
     judge.isLenient = isOld
     var manager = ClusterNode(id: "m1", roles: [.manager], description: NodeDescription(hostname: "m1"))
@@ -78,10 +85,11 @@ final class DataCluster {
     var survey = DataSurvey()
     guard let paths else { return survey }
     for node in view.nodes where node.roles.contains(.worker) {
-      survey.nodes[node.id] = reach(node.id)?.disk.survey(paths)
+      survey.nodes[node.id] = reach(node.id)?.survey(paths)
       survey.nodes[node.id]?.tasks = reach(node.id).map { Set($0.containers.map(\.task.id)) }
       if survey.nodes[node.id] == nil { survey.silent.insert(node.id) }
     }
+    survey.proofs = inspectMounts(of: paths).proofs
     return survey
   }
 
@@ -100,7 +108,7 @@ final class DataCluster {
   /// - Returns: whether anything has happened, or is about to.
   @discardableResult
   func tick() throws -> Bool {
-    let before = (view.index, starts.count)
+    let before = (view.index, starts.count, missedMounts)
     now = now + .seconds(1)
     do {
       try runOperations()
@@ -109,13 +117,15 @@ final class DataCluster {
       for machine in machines { reports += try machine.tick(view, now: now) { try start(&$0, on: machine) } }
       if !reports.isEmpty { try update { _ = try StatusReport.apply(reports, to: &$0, now: now) } }
       try reconcile()
+      try runSharedStorageLoops()
       try disposeOfVolumes()
       try copyStandbys()
     } catch let error as WarrenError {
       throw DataViolation(.progress, "a loop of the leader fails: \(error)")
     }
     try judge.checkDisks()
-    return before != (view.index, starts.count) || machines.contains(where: \.isStopping)
+    return before != (view.index, starts.count, missedMounts) || machines.contains(where: \.isStopping)
+      || view.tasks.contains { !$0.isPlaced } && WriterGroup.awaitsReturnedNode(now: now, in: view)
   }
 
   private func start(_ container: inout ModelMachine.Container, on machine: ModelMachine) throws {
@@ -202,6 +212,7 @@ final class DataCluster {
     var node = PlanFixture.node(machine.id)
     node.labels["machine"] = "\(machine.number)"
     node = NodeRegistration.arrived(node, stored: view.node(node.id))
+    node = ReturningNodes.noteReturn(of: node, stored: view.node(node.id), now: now)
     node.blocks = [try IPv4Subnet("10.0.\(machine.number).0/24")]
     try update { try $0.put(node) }
   }
@@ -211,8 +222,13 @@ final class DataCluster {
     for availability in [ClusterNode.Availability.drain, .active] {
       guard var node = view.node(machine(number).id) else { return }
       node.availability = availability
-      try update { try $0.put(node) }
-      for _ in 0..<8 where availability == .drain { try tick() }
+      try update { transaction in
+        try transaction.put(node)
+        try WriterGroup.moveAll(now: now, in: &transaction)
+      }
+      guard availability == .drain else { return }
+      for _ in 0..<8 { try tick() }
+      try judge.shared.checkDrain(of: machine(number), view)
     }
   }
 
@@ -220,6 +236,7 @@ final class DataCluster {
   func cutOff(_ number: Int) throws {
     machine(number).isConnected = false
     judge.noteOutage(of: machine(number))
+    judge.shared.noteLoss(of: machine(number))
     guard let node = machine(number).names.compactMap(view.node).last else { return }
     let limit = OrderedRestart.rebootLimit
     let lost = NodeRegistration.awaitingReboot(node, now: now + limit, leading: limit)

@@ -19,6 +19,8 @@ enum DataMount: Hashable {
   case reads(String)
   /// A bind mount of `DataMount.existing` that does not create its source.
   case existingPath
+  /// A written path in the long syntax, which does not create it.
+  case expects(String)
 
   /// Every machine has these two directories.
   static let device = "/opt/device"
@@ -32,6 +34,8 @@ struct DataService: Hashable {
   /// The number of replicas, or nil for a global service.
   var replicas: Int? = 1
   var spreads = false
+  /// Whether the number is written as `deploy.replicas`.
+  var hasDeployReplicas = false
   /// An image named `db` declares `imageVolume` as a `VOLUME`.
   var image = "app:1"
 
@@ -116,6 +120,7 @@ struct DataFile: Hashable {
       switch declared {
       case .anonymous: mount.target = "/anonymous"
       case .existingPath: mount = Mount(kind: .bind, source: DataMount.existing, target: mount.target)
+      case .expects(let path): mount = Mount(kind: .bind, source: path, target: mount.target)
       case .path(let path), .reads(let path):
         mount = Mount(kind: .bind, source: source(of: path, from: client), target: mount.target)
         mount.readOnly = declared == .reads(path)

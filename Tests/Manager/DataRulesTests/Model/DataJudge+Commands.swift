@@ -21,6 +21,7 @@ extension DataJudge {
   func noteDeploy(of file: DataFile, stack: String) {
     let services = file.services.map { file.fullName($0.name) }
     for name in services { sharers.formUnion(services.map { [name, $0] }) }
+    shared.noteDeploy(of: file)
     for mount in file.declaredVolumes {
       guard let name = file.volumeName(of: mount) else { continue }
       account.ownVolumes[stack, default: []].insert(name)
@@ -32,6 +33,7 @@ extension DataJudge {
     let before = change.before
     let findings = change.findings
     let services = change.after.services.filter { !$0.deleting }.sorted { $0.spec.name < $1.spec.name }
+    try shared.checkChange(change)
     for name in change.services { readerWarnings[name] = nil }
     for finding in findings where [.dataShared, .dataMissing].contains(finding.kind) {
       let users = change.after.services.filter { $0.spec.mounts(finding, readOnly: finding.kind == .dataMissing) }

@@ -25,6 +25,7 @@ final class DataJudge {
   }
 
   let machines: [ModelMachine]
+  let shared: SharedJudge
   var account = DataAccount()
   /// While 0.2.0 runs, the judge only takes notes.
   var isLenient = false
@@ -50,13 +51,16 @@ final class DataJudge {
   private(set) var comparisons = 0
   private var lastMarker = 0
 
-  init(machines: [ModelMachine]) { self.machines = machines }
+  init(machines: [ModelMachine]) {
+    self.machines = machines
+    shared = SharedJudge(machines: machines)
+  }
 
   @discardableResult
   func write(_ directory: String, on machine: ModelMachine) -> Marker {
     lastMarker += 1
-    machine.disk.make(directory, marker: lastMarker)
-    live.insert(lastMarker)
+    machine[holding: directory].make(directory, marker: lastMarker)
+    if !directory.isOnShare { live.insert(lastMarker) }
     return lastMarker
   }
 
@@ -107,6 +111,10 @@ final class DataJudge {
       names[marker, default: []].insert(use.name)
       users[use.name, default: []].insert(task.serviceID)
     }
+    for mount in task.spec.sharedMounts where !mount.readOnly && machine.hasShare {
+      container.markers[mount.target] = machine.share.disk.markers[mount.source] ?? write(mount.source, on: machine)
+    }
+    try shared.checkStart(of: container, on: machine)
     try checkWriters(beside: container, on: machine)
   }
 
@@ -202,6 +210,7 @@ final class DataJudge {
 
   func checkAtRest(_ view: StoreView) throws {
     if isLenient { return }
+    try shared.checkAtRest(view)
     if isWhole, view.operations.allSatisfy(\.isFinished) { account.permits = [:] }
     for service in view.services.sorted(by: { $0.spec.name < $1.spec.name }) where isWhole {
       try checkProgress(of: service, view)
@@ -261,6 +270,12 @@ final class DataJudge {
   private func checkWait(of task: ClusterTask, allowed: [ModelMachine]) throws {
     let violation = DataViolation(.progress, "\(task.displayName) waits: \(task.status.message)")
     if let container = machines.flatMap(\.containers).first(where: { $0.task.id == task.id }) {
+      // The mount now hides what the task has written below the mount point before any proof was possible.
+      if case .missingData(let target) = container.obstacle,
+        shared.ambiguous.contains(task.spec.container.mount(at: target)?.source ?? "")
+      {
+        return
+      }
       // With every disk mounted, only a restored store can name data that its node does not have.
       guard case .missingData(let target) = container.obstacle, hasReturnedData else { throw violation }
       let place = uses(of: task).first { $0.target == target }.flatMap { self.place(of: $0.name) }

@@ -8,6 +8,8 @@ struct DataOperator {
     /// Leaves out restores of the store, renamed machines, data of 0.2.0, nested paths and bind volumes.
     case everyday
     case everything
+    /// Like `everyday`, but most mounts are on a shared file system, and machines are drained and lost more often.
+    case shared
   }
 
   static let machines = 3
@@ -18,6 +20,7 @@ struct DataOperator {
   private static let volumeKeys = ["data", "files", "v{{.Task.Slot}}"]
 
   private let isEveryday: Bool
+  private let isShared: Bool
   private var absolutePaths: [String] { ["/srv/db", isEveryday ? "/srv/wal" : "/srv/db/wal", "/srv/www", "/mnt/db"] }
   private var relativePaths: [String] { ["./data", isEveryday ? "./db" : "./data/db", "./logs"] }
   private var random: SeededGenerator
@@ -28,7 +31,8 @@ struct DataOperator {
   private var steps: [DataStep] = []
 
   static func steps(seed: UInt64, count: Int, profile: Profile) -> [DataStep] {
-    var plan = Self(isEveryday: profile == .everyday, random: SeededGenerator(seed: seed))
+    var plan = Self(
+      isEveryday: profile != .everything, isShared: profile == .shared, random: SeededGenerator(seed: seed))
     plan.begin()
     for _ in 0..<count {
       plan.act()
@@ -63,6 +67,10 @@ struct DataOperator {
     let lot = number(0...999)
     let choice = DataStep.Pick.number(lot)
     let machine = number(1...Self.machines)
+    if isShared, chance(20) {
+      let late = DataStep.reboot(machine, without: ModelShare.point)
+      return steps.append(pick([.drain(machine), .drain(machine), .shutDown(machine), .cutOff(machine), late, .heal]))
+    }
     switch number(0...122) {
     case 0..<22:
       edit(file)
@@ -128,6 +136,7 @@ struct DataOperator {
 
   private mutating func newService(_ name: String, in file: DataFile) -> DataService {
     var service = DataService(name, replicas: pick([1, 1, 1, 2]), image: pick(["app:1", "app:1", "app:1", "db:1"]))
+    service.hasDeployReplicas = isShared && file.stack != nil && chance(30)
     if chance(10), !file.services.contains(where: { $0.replicas == nil }) {
       service.name = file.stack == nil ? name + Self.globalService : Self.globalService
       service.replicas = nil
@@ -142,6 +151,12 @@ struct DataOperator {
   {
     let isGlobal = service.replicas == nil
     let isStack = file.stack != nil
+    if isShared, chance(75) {
+      let path = pick(ModelShare.paths)
+      let long = path == ModelShare.paths.last ? DataMount.path(path) : .expects(path)
+      let others = old.filter { ![.path(path), .expects(path), .reads(path)].contains($0) }
+      return [pick([.path(path), .path(path), long, long, .reads(path)])] + others
+    }
     let mount: DataMount =
       switch pick(kinds) {
       case 0, 1: .volume(isGlobal ? Self.globalService : pick(Self.volumeKeys))

@@ -94,17 +94,19 @@ extension DataStep: CustomStringConvertible {
 extension DataService {
   fileprivate var text: String {
     let count = replicas.map { "\($0)" } ?? "global"
-    return ([name, image, count] + (spreads ? ["spread"] : []) + mounts.map(\.text)).joined(separator: " ")
+    let flags = (spreads ? ["spread"] : []) + (hasDeployReplicas ? ["deploy.replicas"] : [])
+    return ([name, image, count] + flags + mounts.map(\.text)).joined(separator: " ")
   }
 
   fileprivate init(words: [String]) throws {
     self.init(words[0], replicas: Int(words[2]), image: words[1])
     spreads = words.contains("spread")
-    mounts = try words.dropFirst(spreads ? 4 : 3).map { word in
+    hasDeployReplicas = words.contains("deploy.replicas")
+    mounts = try words.dropFirst(3).filter { !["spread", "deploy.replicas"].contains($0) }.map { word in
       let name = String(word.drop { $0 != ":" }.dropFirst())
       let all: [DataMount] = [
         .volume(name), .named(name), .external(name), .bindVolume(name), .anonymous, .path(name), .reads(name),
-        .existingPath,
+        .existingPath, .expects(name),
       ]
       return try #require(all.first { $0.text == word })
     }

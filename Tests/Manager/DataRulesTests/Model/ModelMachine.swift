@@ -8,6 +8,7 @@ import ClusterModel
 final class ModelMachine {
   enum Obstacle: Equatable {
     case writer
+    case missingMount
     case missingData(target: String)
   }
 
@@ -32,6 +33,9 @@ final class ModelMachine {
   var isConnected = true
   var isOff = false
   var disk = ModelDisk()
+  var share: ModelShare
+  /// How the machine has mounted `share`.
+  var shareMount = ModelShare.mount
   var replicas: [StandbyGroupID: Replica] = [:]
   var containers: [Container] = []
   private let bug: SeededDataBug?
@@ -39,8 +43,9 @@ final class ModelMachine {
   var id: NodeID { names[names.count - 1] }
   var isStopping: Bool { containers.contains { $0.ticksToStop != nil } }
 
-  init(number: Int, bug: SeededDataBug?) {
+  init(number: Int, share: ModelShare, bug: SeededDataBug?) {
     self.number = number
+    self.share = share
     self.bug = bug
     names = [NodeID("n\(number)")]
   }
@@ -135,10 +140,14 @@ final class ModelMachine {
       let isSuccessor = old.task.displayName == task.displayName && (!task.volumes.isEmpty || task.isPinned)
       if sharesPath || sharesVolume || isSuccessor { return .writer }
     }
+    if bug != .doesNotWaitForMounts, task.paths.contains(where: { ![nil, mount(holding: $0.path)].contains($0.mount) })
+    {
+      return .missingMount
+    }
     let wasMounted = container.starts > 0 || task.status.hasMountedVolumes
     for binding in task.paths where bug != .makesMissingPaths {
       let hadData = !binding.isNew || wasMounted || disk.notes.contains { $0.dataID == binding.dataID }
-      if hadData, disk.isMissing(binding.path, notedAs: binding.dataID) {
+      if hadData, self[holding: binding.path].isMissing(binding.path, notedAs: binding.dataID) {
         return .missingData(target: binding.target)
       }
     }
@@ -173,7 +182,7 @@ final class ModelMachine {
       let directory = ModelDisk.directory(of: binding.dataID)
       container.directories[binding.target] = subpath.isEmpty ? directory : "\(directory)/\(subpath)"
     }
-    for directory in container.directories.values { disk.make(directory) }
+    for directory in container.directories.values { self[holding: directory].make(directory) }
   }
 
   private static func bindings(of task: ClusterTask) -> [VolumeBinding] {

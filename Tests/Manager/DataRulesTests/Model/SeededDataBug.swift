@@ -19,4 +19,12 @@ enum SeededDataBug: CaseIterable {
   case makesMissingPaths
   case makesMissingVolumes
   case doesNotWaitForWriters
+  case doesNotWaitForMounts
+  /// The writers of a shared path get their next node before the old ones have ended.
+  case movesWritersEarly
+
+  /// The profile whose runs can show the bug.
+  var profile: DataOperator.Profile {
+    [.doesNotWaitForMounts, .movesWritersEarly].contains(self) ? .shared : .everything
+  }
 }

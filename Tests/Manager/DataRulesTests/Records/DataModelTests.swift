@@ -20,7 +20,7 @@ import Testing
   private static let seedsPerToleratedFault = 200
 
   private static func seeds(of profile: DataOperator.Profile) -> ClosedRange<UInt64> {
-    let text = environment["WARREN_DATA_SEEDS"] ?? (profile == .everyday ? "1-20" : "1-100")
+    let text = environment["WARREN_DATA_SEEDS"] ?? (profile == .everything ? "1-100" : "1-20")
     let bounds = text.split(separator: "-").compactMap { UInt64($0) }
     return (bounds.min() ?? 1)...(bounds.max() ?? 1)
   }
@@ -28,14 +28,14 @@ import Testing
   @Test(arguments: profiles) func randomCommandsBreakNoDataRule(_ profile: DataOperator.Profile) throws {
     let seeds = Self.seeds(of: profile)
     var faults = 0
-    var tolerated = profile == .everyday ? 0 : seeds.count / Self.seedsPerToleratedFault
+    var tolerated = profile == .everything ? seeds.count / Self.seedsPerToleratedFault : 0
     var comparisons = 0
     var kinds: Set<String> = []
-    // Everyday runs have no rejoin, backUp, restore or upgrade.
-    let allKinds = profile == .everyday ? DataStep.kinds - 4 : DataStep.kinds
+    // The other profiles have no rejoin, backUp, restore or upgrade.
+    let allKinds = profile == .everything ? DataStep.kinds : DataStep.kinds - 4
     for seed in seeds {
       let run = try DataRun(seed: seed, profile: profile)
-      comparisons += run.cluster.judge.comparisons
+      comparisons += run.cluster.judge.comparisons + run.cluster.judge.shared.comparisons
       if kinds.count < allKinds { kinds.formUnion(run.performed.map(\.kind)) }
       guard let violation = run.violation else { continue }
       faults += 1
@@ -108,7 +108,8 @@ import Testing
       .doesNotWaitForWriters: 7,
     ]
     let seed = try (known[bug, default: 1]...200).first { seed in
-      try DataRun(seed: seed, bug: bug).violation != nil && DataRun(seed: seed).violation == nil
+      try DataRun(seed: seed, profile: bug.profile, bug: bug).violation != nil
+        && DataRun(seed: seed, profile: bug.profile).violation == nil
     }
     #expect(seed != nil)
   }

@@ -230,7 +230,7 @@ import Testing
       }
       fixture.log.openGate()
       try await fixture.settle { back.withLockedValue { $0 != nil } && fixture.clock.sleepers == 1 }
-      fixture.clock.advance(by: .seconds(9))
+      fixture.clock.advance(by: .seconds(19))
       #expect(Self.state(fixture, "n2") == .ready)
       fixture.clock.advance(by: .seconds(1))
       try await fixture.eventually { $0.node("n2")?.state == .down && $0.node("n1")?.state == .ready }

@@ -56,7 +56,8 @@ import WarrenProto
     let methods = RPCPolicy.table.filter { $0.value.access.scope(for: .viewer) != nil }.keys
     let others = methods.filter { !$0.hasPrefix("Get") && !$0.hasPrefix("List") }
     let expected = [
-      "CheckDeploy", "CheckImages", "LogOut", "MeasureDisks", "ServiceLogs", "StreamEvents", "WatchTasks",
+      "CheckDeploy", "CheckImages", "ForecastLoss", "LogOut", "MeasureDisks", "ServiceLogs", "StreamEvents",
+      "WatchTasks",
     ]
     #expect(others.sorted() == expected)
     #expect(!methods.contains("GetStackFiles") && !methods.contains("ListProcesses"))

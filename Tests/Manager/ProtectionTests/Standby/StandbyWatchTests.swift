@@ -2,6 +2,7 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
+@testable import Conditions
 @testable import DataRules
 @testable import ManagerTestKit
 @testable import Protection
@@ -80,7 +81,7 @@ struct StandbyWatchTests {
     switch kind {
     case .disk: world.readOnlyNodes = ["n1"]
     case .runtime: try site.node("n1") { $0.runtimeProblem = "no answer" }
-    case .mesh: try cutPaths(of: "n1", to: ["n2", "n3"])
+    default: try cutPaths(of: "n1", to: ["n2", "n3"])
     }
     try world.tick()
     #expect(world.group?.fault?.kind == kind && world.conditions.map(\.kind) == ["not-failed-over"])
@@ -105,6 +106,56 @@ struct StandbyWatchTests {
     world.readOnlyNodes = []
     try world.pass(.seconds(4))
     #expect(world.group?.fault == nil)
+  }
+
+  @Test func aStalledDiskIsAFaultOnlyIfTheServiceWritesToItAndTheStandbysDiskWorks() throws {
+    func stall(under services: [String]) throws {
+      var disk = DiskFault(.stalled, directory: "/var/lib/warren")
+      disk.services = services
+      try site.node("n1") {
+        $0.faults = NodeFaults()
+        $0.faults?.disks = [disk]
+      }
+      try world.pass(.seconds(4))
+    }
+    try stall(under: ["other"])
+    #expect(world.group?.fault == nil)
+    world.readOnlyNodes = ["n2"]
+    try world.pass(.seconds(4))
+    try stall(under: ["db"])
+    #expect(world.group?.fault == nil)
+    let node = try #require(site.view.node("n1"))
+    #expect(DiskCondition.findOthers(for: node).map { [$0.kind] + $0.services } == [["disk-stalled", "db"]])
+    world.readOnlyNodes = []
+    try world.pass(.seconds(4))
+    #expect(world.group?.fault?.kind == .disk)
+  }
+
+  @Test func aFailoverToAFinalCopyClaimsNoLossAndTrashesTheOldData() throws {
+    try world.pass(.seconds(30))
+    let daemon = Timestamp(seconds: 7)
+    try site.node("n1") {
+      $0.description.startedAt = daemon
+      $0.state = .down
+    }
+    let group = try #require(world.group)
+    let plan = try FailoverPlan(group, in: site.view)
+    var reading = try #require(world.reading(on: "n2"))
+    reading.returned = ReturnedLease(by: Timestamp(seconds: 6), generation: group.generation)
+    #expect(try !plan.request(with: reading).isLossless, "a later daemon of the primary has registered")
+    reading.returned?.daemon = daemon
+    let request = try plan.request(with: reading)
+    #expect(request.isLossless)
+    #expect(throws: WarrenError.self) { try plan.confirm(request, with: world.reading(on: "n2")) }
+
+    try site.update { transaction in
+      let id = try FailoverPlan.start(request, of: "rows", in: &transaction)
+      let promoted = plan.volumes.map { PromotedData(old: $0, node: "n2", dataID: "new", isFile: false) }
+      try FailoverSwitch(id: id, group: group, target: "n2", promoted: promoted, now: site.now).apply(in: &transaction)
+    }
+    #expect(site.view.volume(named: "rows-superseded-1")?.disposal == .trash)
+    #expect(world.group?.lastFailover?.dataTime == nil)
+    #expect(!world.conditions.map(\.kind).contains("failed-over"))
   }
 
   @Test func aStandbyRequiresAClusterBackupIfThePrimaryIsTheOnlyManager() throws {

@@ -208,7 +208,7 @@ import WarrenProto
     watch.awaitsOnlyReplicas = false
     let applied = DeployVerdict(
       of: ["web"], in: cluster.view, since: .epoch, now: cluster.now, waitsForNodes: false, watch: watch)
-    #expect(!applied.waiting.isEmpty)
+    #expect(applied.failures.first?.message.contains("node n1 is down") == true)
   }
 
   @Test mutating func creatingAScheduledJobSucceedsOnceItsNextRunIsPlanned() throws {

@@ -90,6 +90,53 @@ import WarrenProto
     #expect(try fixture.service("db").control.isStopped)
   }
 
+  @Test mutating func aFollowerNeedsConsentToTakeDataFromAServiceThatStays() throws {
+    file.volumes = ["old", "new"]
+    file.services[1].task.container.mounts = [Mount(kind: .volume, source: "old", target: "/data")]
+    try deploy(at: "b2")
+    file.services[1].task.container.mounts[0].source = "new"
+    let follow = { (request: inout Warren_V1_ApplyServicesRequest) in
+      request.intent.follows = true
+      request.intent.source.digests = ["/srv/apps/shop/compose.yaml": "digest"]
+    }
+    let refusal = #expect(throws: WarrenError.self) { try deploy(at: "c3", follow) }
+    #expect(refusal?.reason == .needsConsent)
+    try deploy(at: "c3") {
+      follow(&$0)
+      $0.intent.mayLeaveData = true
+    }
+  }
+
+  @Test mutating func aFollowedStackThatIsDeployedFromOtherFilesIsListedAsSkipped() throws {
+    let request = Warren_V1_FollowCheckoutRequest.with {
+      ($0.nodeID, $0.checkout, $0.report) = ("n1", "/srv/apps", .init())
+    }
+    try fixture.cluster.update { [now = fixture.cluster.now] in try Followers.apply(request, now: now, in: &$0) }
+    var skipped: [String] { Followers.skipped(in: fixture.view).map(\.follow) }
+    try deploy(at: "") { $0.intent.clearSource() }
+    #expect(skipped == ["skipped: deployed from other files"])
+    try deploy(at: "b2") { $0.intent.source.checkout = "/home/clone" }
+    #expect(skipped == ["skipped: deployed from other files"])
+    try deploy(at: "b2")
+    #expect(skipped.isEmpty)
+  }
+
+  @Test mutating func onlyItsTakeoverOrAnAdministratorsOverrideMakesTheFirstDeployOfAStack() throws {
+    try fixture.cluster.update { transaction in
+      var node = try #require(transaction.view.node("n1"))
+      node.faults = NodeFaults()
+      node.faults?.unfinishedTakeovers = ["shop", "blog", "wiki"]
+      try transaction.put(node)
+    }
+    try deploy(at: "b2") { $0.localNodeID = "" }
+    file = StackFixture.File(name: "blog", services: [StackFixture.service("posts")])
+    #expect(throws: WarrenError.self) { try deploy(at: "b2") { $0.localNodeID = "" } }
+    #expect(throws: WarrenError.self) { try deploy(at: "b2", byAdministrator: false) { $0.intent.ignoreDocker = true } }
+    try deploy(at: "b2")
+    file = StackFixture.File(name: "wiki", services: [StackFixture.service("pages")])
+    try deploy(at: "b2") { ($0.localNodeID, $0.intent.ignoreDocker) = ("", true) }
+  }
+
   @Test mutating func passesThatFindNothingSeldomWrite() throws {
     let request = Warren_V1_FollowCheckoutRequest.with { ($0.nodeID, $0.checkout, $0.report) = ("n1", "/srv", .init()) }
     let start = fixture.cluster.now

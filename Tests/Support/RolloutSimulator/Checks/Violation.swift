@@ -14,6 +14,7 @@ package struct Violation: Error, Equatable, CustomStringConvertible {
     case stages = "nothing goes beyond what was promoted, and nothing waits to be promoted before it is that far"
     case drain = "nothing stays on a node past its drain's deadline"
     case data = "a slot with data runs on one node only, and neither a drain nor an outage stops it"
+    case site = "a task that served throughout an outage is not replaced by its own site"
     case consistency = "no step is refused by the store"
     case convergence = "the declared state is reached when trouble ends"
     case rest = "nothing more happens when it is reached"

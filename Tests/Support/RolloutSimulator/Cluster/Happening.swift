@@ -19,6 +19,8 @@ package enum Happening: String, CaseIterable, Sendable {
   case drainDeadline = "drain deadline passed"
   case activate = "node activated"
   case cutOff = "node cut off"
+  case siteOutage = "site cut off"
+  case nodeExpected = "node expected back with its site"
   case machineDeath = "machine death"
   case nodeDown = "node down"
   case nodeReplaced = "node replaced"

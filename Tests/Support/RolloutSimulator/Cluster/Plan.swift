@@ -7,6 +7,8 @@ package struct Plan: Sendable {
   /// The faults of nodes and leaders, which strike at random times.
   enum Trouble: CaseIterable {
     case drain, cutOff, machineDeath, replaceNode, leaderDeath
+    /// Several nodes are cut off together, and return in any order.
+    case siteOutage
   }
 
   enum Pinning: CaseIterable { case flag, volumePerSlot, sharedVolume }
@@ -65,7 +67,7 @@ package struct Plan: Sendable {
     let kind = random.int(in: 0..<10)
     isGlobalOnly = kind == 0
     hasGlobal = kind <= 2
-    troubles = Trouble.allCases.filter { _ in random.chance(40) }
+    troubles = Trouble.allCases.filter { $0 != .siteOutage && random.chance(40) }
     troublePhase = .seconds(random.int(in: 20...110))
     // In some runs, users make a change about every second, and so interrupt every step of a rollout.
     meanUserPause = random.chance(15) ? .milliseconds(random.int(in: 500...2500)) : .seconds(random.int(in: 4...25))
@@ -88,6 +90,12 @@ package struct Plan: Sendable {
     behaviours[0].fault = nil
     // These choices use a copy of the generator, so that they change no other choice of the seed.
     var copy = random
+    var parent = random
+    var forSites = parent.fork()
+    if forSites.chance(20) {
+      troubles = troubles.filter { $0 == .leaderDeath } + [.siteOutage]
+      meanUserPause = max(meanUserPause, .seconds(40))
+    }
     guard !usesConstraints, !usesLimits else { return }
     if copy.chance(25) {
       pinning = copy.pick(Pinning.allCases)

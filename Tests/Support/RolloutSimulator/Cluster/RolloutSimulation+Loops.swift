@@ -28,6 +28,7 @@ extension RolloutSimulation {
     commit(transaction)
     transactions += 1
     count(before)
+    try judgeSite(before: before)
     for service in before.services {
       let step = JudgedStep(
         service: service, tasks: before.tasks(ofService: service.id), next: store.service(service.id) ?? service,

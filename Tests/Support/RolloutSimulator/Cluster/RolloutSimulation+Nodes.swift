@@ -1,4 +1,5 @@
 import ClusterModel
+import Orchestration
 import SimulationEngine
 
 extension RolloutSimulation {
@@ -26,6 +27,7 @@ extension RolloutSimulation {
     case .drain: try drain(node)
     case .cutOff: if workers[position].isConnected { goAway(position, dies: false) }
     case .machineDeath: if workers[position].isAlive { goAway(position, dies: true) }
+    case .siteOutage: cutOffSite()
     case .replaceNode: if random.chance(30) { try replace(node) }
     }
   }
@@ -85,12 +87,13 @@ extension RolloutSimulation {
 
   func markDown(_ id: NodeID, _ absence: Int) throws(Violation) {
     guard let position = worker(id), workers[position].absence == absence, !workers[position].isConnected,
-      var node = store.node(id)
+      var node = store.node(id), node.state == .ready
     else { return }
     guard leader != nil else { return schedule(.markDown(node: id, absence: absence), after: .seconds(2)) }
     counts[.nodeDown] += 1
     note("\(id) is down")
     node.state = .down
+    node.downAt = node.downAt ?? time
     try update { try $0.put(node) }
   }
 
@@ -106,8 +109,14 @@ extension RolloutSimulation {
       restartContainers(position)
     }
     for index in workers[position].containers.indices { workers[position].containers[index].isReported = false }
+    let expected = ReturningNodes.expected(with: node, among: store.nodes) { store.tasks(onNode: $0) }
     node.state = .ready
-    try update { try $0.put(node) }
+    node.downAt = nil
+    try update { transaction in for node in [node] + expected { try transaction.put(node) } }
+    for other in workers where expected.contains(where: { $0.id == other.id }) {
+      counts[.nodeExpected] += 1
+      schedule(.markDown(node: other.id, absence: other.absence), after: .seconds(14))
+    }
     schedule(.obey(node: id), after: random.int(in: plan.link))
     schedule(.report(node: id), after: random.int(in: plan.link))
   }

@@ -36,6 +36,8 @@ package final class RolloutSimulation {
   var isWorkScheduled = false
   var timer: VirtualTime?
   var serial = 0
+  /// The latest outage of a site.
+  var outage: SiteOutage?
   var isHealed = false
   /// When something was last stored.
   var lastChange: VirtualTime = 0

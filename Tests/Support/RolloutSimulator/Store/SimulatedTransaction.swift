@@ -4,6 +4,7 @@ import Orchestration
 /// A transaction with the optimistic concurrency of the real store: writing an outdated copy of an object is a
 /// conflict.
 struct SimulatedTransaction: ReconcilerTransaction {
+  var roomClaims: [RoomClaim] { [] }
   enum Key: Hashable {
     case service(ServiceID)
     case task(TaskID)

@@ -232,6 +232,23 @@ import Testing
     }
   }
 
+  @Test(arguments: [400, 416, 501])
+  func aServerThatRefusesRangeIsAskedForTheWholeBlob(status: Int) async throws {
+    let blob = [UInt8]("0123456789".utf8)
+    let descriptor = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: blob), size: 10)
+    let isFirst = NIOLockedValueBox(true)
+    try await FakeRegistry.with({ request, _ in
+      if request.headers.contains(name: "Range") { return .init(status: .init(statusCode: status)) }
+      return .init(body: blob, cutAfter: isFirst.withLockedValue { exchange(&$0, with: false) } ? 4 : nil)
+    }) { server in
+      let sink = MemorySink()
+      try await Self.client(for: server) { client, reference, _ in
+        try await client.download(descriptor, of: reference, into: sink)
+      }
+      #expect(sink.bytes == blob)
+    }
+  }
+
   @Test func aBlobLargerThanItsAnnouncedSizeIsRefused() async throws {
     try await FakeRegistry.with({ _, _ in .init(body: [UInt8](repeating: 1, count: 20)) }) { server in
       let descriptor = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: []), size: 10)

@@ -52,6 +52,24 @@ import Testing
     }
   }
 
+  @Test func anAnswerOverTLSIsFinalAlthoughHTTPIsTheFallback() async throws {
+    try await TestAuthority.with { authority in
+      try authority.issue("server")
+      try await FakeRegistry.with(tls: try authority.server("server"), { _, _ in .init(status: .notFound) }) { server in
+        let address = "localhost:\(server.port)"
+        let hosts = "server = \"http://\(address)\"\n[host.\"https://\(address)\"]\nskip_verify = true"
+        try await RegistryClientTests.temporary(["\(address)/hosts.toml": hosts]) { directory in
+          let refusal = await Self.refusal {
+            try await RegistryClient.withClient(for: address, .init(hostDirectories: [directory]), pause: { _ in }) {
+              _ = try await $0.resolve(try ImageReference("\(address)/team/app:1"))
+            }
+          }
+          #expect(refusal.contains("answered 404") && server.requests.count == 1, "\(refusal)")
+        }
+      }
+    }
+  }
+
   @Test func anExpiredCertificateIsReportedWithItsDate() async throws {
     try await TestAuthority.with { authority in
       try authority.issue("server", days: -1)

@@ -12,9 +12,12 @@ import Testing
 /// Writes the test's own bytes into a real containerd. See `ImageStoreFixture` and `TemporaryRegistry` for
 /// requirements.
 @Suite struct ContentSinkTests {
-  private static func sink(_ layer: [UInt8], _ client: ContainerdClient, _ turns: DownloadTurns) -> ContentSink {
+  private static func sink(_ layer: [UInt8], _ client: ContainerdClient, _ turns: DownloadTurns) throws -> ContentSink {
     let descriptor = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: layer), size: Int64(layer.count))
-    return ContentSink(content: ContentStore(client: client), descriptor: descriptor, labels: [:], turns: turns)
+    return ContentSink(
+      content: ContentStore(client: client), descriptor: descriptor, reference: try ImageReference("other"),
+      ref: Ingest.reference(for: descriptor), turns: turns
+    ) { false }
   }
 
   /// With this cause, a task waits for containerd instead of failing.

@@ -134,7 +134,8 @@ import Testing
       try await ImageStoreFixture.with(configuration) { store, client async throws in
         let reference = "\(registry.address)/resume:v1"
         await #expect(throws: WarrenError.self) { try await store.ensure(reference) }
-        #expect(try await client.unfinished()["layer-\(layer.digest)"] == Int64(whole.count / 2))
+        #expect(
+          try await client.unfinished()["layer-\(layer.digest) \(registry.address)/resume"] == Int64(whole.count / 2))
         // Now damage the registry's first half, so that only a pull that resumes can succeed.
         var mended = Data(count: whole.count / 2)
         mended.append(whole.suffix(from: whole.count / 2))
@@ -189,11 +190,12 @@ import Testing
     try await TemporaryRegistry.with { registry in
       try registry.storage.put(image, repository: "once", tag: "v1")
       let calls = try await Self.calls { images in _ = try await images.ensure("\(registry.address)/once:v1") }
-      for layer in image.manifest.layers { #expect(calls.count { $0 == "write content \(layer.digest)" } == 1) }
+      for layer in image.manifest.layers {
+        #expect(calls.count { $0.hasPrefix("write content layer-\(layer.digest)") } == 1)
+      }
     }
   }
 
-  /// Each pull opens one stream. The second pull does so only when the first has stored the layer.
   @Test func aLayerThatTwoImagesShareIsDownloadedOnce() async throws {
     let one = try TestImage.busybox(name: "one", extra: ["etc/large": String(repeating: "x", count: 32 << 20)])
     let two = TestImage(name: "two", layers: [one.layers[1]], command: ["true"])
@@ -204,7 +206,29 @@ import Testing
         async let second = images.ensure("\(registry.address)/two:v1")
         _ = try await (first, second)
       }
-      #expect(calls.count { $0 == "write content \(two.manifest.layers[0].digest)" } == 2)
+      #expect(calls.count { $0.hasPrefix("write content layer-\(two.manifest.layers[0].digest)") } == 1)
+    }
+  }
+
+  @Test func anotherRegistryGetsNoStoredContentForADigestOrADiffID() async throws {
+    let secret = try ImageStoreFixture.image()
+    let sameDiffIDs = secret.with { $0.layers[1] = secret.layers[0] }
+    try await TemporaryRegistry.with { registry in
+      try registry.storage.put(sameDiffIDs, repository: "forged", tag: "v1")
+      try registry.storage.put(secret, repository: "named", tag: "v1")
+      let layer = URL(filePath: registry.storage.blobPath(secret.manifest.layers[1].digest))
+      try Data(count: secret.layers[1].count).write(to: layer)
+      try await ImageStoreFixture.with { store, _ async throws in
+        _ = try await store.load(.pieces(of: secret.ociArchive()))
+        for name in ["forged:v1", "named@\(secret.descriptor.digest)"] {
+          let error = await #expect(throws: WarrenError.self) { try await store.ensure("\(registry.address)/\(name)") }
+          #expect(error?.code == .dataLoss, "\(error?.message ?? "")")
+        }
+        #expect(try await store.list().map(\.reference) == [secret.name])
+        // With the bytes, the registry has proved that it has the image.
+        try Data(secret.layers[1]).write(to: layer)
+        #expect(try await store.ensure("\(registry.address)/named:v1").digest == "\(secret.descriptor.digest)")
+      }
     }
   }
 

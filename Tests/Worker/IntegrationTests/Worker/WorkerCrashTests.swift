@@ -89,6 +89,11 @@ import Worker
   private static func killAfterEachStep(
     of scenario: Scenario, _ node: WorkerNode, _ check: (_ step: String, WorkerOperations) async throws -> Void
   ) async throws {
+    if scenario.kind == .pull {
+      // Only the first pull labels the layer that the image shares with a loaded one, so its steps do not recur.
+      _ = try await undisturbed(scenario, node)
+      try await node.box.images.remove(scenario.image)
+    }
     let steps = try await undisturbed(scenario, node)
     #expect(steps.count > 4, "\(steps)")
     for step in steps where scenario.isOfInterest(step) {

@@ -4,6 +4,7 @@ import Logging
 import NIOConcurrencyHelpers
 import Orchestration
 import TestKit
+import VolumeStorage
 
 @testable import Worker
 
@@ -20,6 +21,9 @@ struct LeaseFixture: Sendable {
   let node: AgentFixture
   /// The leader's answer to lease requests; nil while the leader is unreachable.
   let answer = NIOLockedValueBox<LeaseAnswer?>(.granted)
+  /// When each container is killed, on the node's clock.
+  let killTimers = NIOLockedValueBox<[String: Duration]>([:])
+  let refusesKillTimers = NIOLockedValueBox(false)
   private let kernels = NIOLockedValueBox<[String: Kernel]>([:])
 
   static func plan(
@@ -47,10 +51,15 @@ struct LeaseFixture: Sendable {
     worker.warnings = warnings
     let leases = LeaseReconciler(
       node: "n1", path: "\(node.directory)/leases.json", journal: try Journal(path: node.journalPath), fences: fences,
-      warnings: warnings, clock: node.clock, logger: logger,
+      setKillTimer: { try setKillTimer(of: $0, to: $1) }, warnings: warnings, clock: node.clock, logger: logger,
       askLeader: { requests in requests.compactMap { _ in answer.withLockedValue { $0 } } }, askPeer: { _, _, _ in [] })
     worker.reconcilers = [leases]
     try await worker.life { _ in try await body(leases) }
+  }
+
+  private func setKillTimer(of container: String, to uptime: Duration?) throws {
+    if refusesKillTimers.withLockedValue({ $0 }) { throw WarrenError(.unavailable, "no timer") }
+    killTimers.withLockedValue { $0[container] = uptime.map { node.clock.now.offset + $0 - NodeTime.now.uptime } }
   }
 
   private func write(_ rules: FenceRules, in namespace: String) {

@@ -3,6 +3,8 @@ import Foundation
 import NIOConcurrencyHelpers
 import TestKit
 import Testing
+import WarrenAPI
+import WarrenProto
 
 @testable import Worker
 
@@ -96,7 +98,8 @@ struct LeaseReconcilerTests {
   @Test func aStandbyConfirmsALeaseRevocationOnlyAfterJournalingIt() async throws {
     try await AgentFixture.with { node in
       let journal = try Journal(path: node.journalPath)
-      let grantor = StandbyGrantor(node: "n2", journal: journal, clock: node.clock)
+      let grantor = StandbyGrantor(
+        node: "n2", path: "\(node.directory)/returned-leases.json", journal: journal, clock: node.clock)
       var state = Assignment()
       state.standbys.updated = [LeaseFixture.plan(.auto) { $0.promotion = .init(operation: "o") }]
       await grantor.take(state)
@@ -104,6 +107,35 @@ struct LeaseReconcilerTests {
       try await journal.standbyPlans.write(state.standbys)
       let status = await grantor.grantorStatus(ofGroup: "g")
       #expect(status.revokedFor == "o" && status.remaining == .seconds(13))
+    }
+  }
+
+  @Test func aReturnedLeaseOutlivesTheStandbysDaemonUntilALaterDaemonOfThePrimaryIsGranted() async throws {
+    try await AgentFixture.with { node in
+      let journal = try Journal(path: node.journalPath)
+      let plan = LeaseFixture.plan(.auto)
+      func restarted() async -> StandbyGrantor {
+        let grantor = StandbyGrantor(node: "n2", path: "\(node.directory)/returned-leases.json", journal: journal)
+        var state = Assignment()
+        state.standbys.updated = [plan]
+        await grantor.take(state)
+        return grantor
+      }
+      func ask(_ grantor: StandbyGrantor, daemon: Int64, givesBack: Bool = false) async throws -> Bool {
+        var request = plan.leaseRequest.wire
+        request.startedAt.seconds = daemon
+        if givesBack { request.returnedGeneration = plan.generation }
+        let answer = await grantor.answer(try request.serializedBytes(), inGroup: "g")
+        return try Warren_V1_LeaseAnswer(serializedBytes: answer).granted
+      }
+      _ = try await ask(restarted(), daemon: 1, givesBack: true)
+      let grantor = await restarted()
+      #expect(try await !ask(grantor, daemon: 1))
+      #expect(await grantor.grantorStatus(ofGroup: "g").returned?.daemon == Timestamp(seconds: 1))
+      #expect(try await ask(grantor, daemon: 2))
+      _ = try await ask(grantor, daemon: 1, givesBack: true)
+      #expect(await grantor.grantorStatus(ofGroup: "g").returned == nil)
+      #expect(await restarted().grantorStatus(ofGroup: "g").returned == nil)
     }
   }
 }

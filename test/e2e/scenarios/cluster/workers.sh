@@ -79,16 +79,19 @@ check "which is all there is" replicas_are h1 web 4/4
 
 echo "  -- a worker that is cut off"
 kept=$(runs h2)
-for name in gone changed; do
-  check "a service that can only be there" w h1 service create $name --image web:demo --constraint node.id==w3 --stop-timeout 1s --timeout 60s
-done
+check "a service that can only be there" w h1 service create changed --image web:demo --constraint node.id==w3 --stop-timeout 1s --timeout 60s
+echo 'services: {gone: {image: web:demo, stop_grace_period: 1s,
+  deploy: {placement: {constraints: [node.id==w3]}, update_config: {monitor: 0s}}}}' >"$FLEET/edge.yaml"
+deploy_edge() { w h1 stack deploy -c "$FLEET/edge.yaml" edge --timeout 60s; }
+check "and a stack with another" deploy_edge
 fleet_cut h3
 start=$(now_ms)
 check "its tasks run elsewhere" eventually 30 runs_containers h2 4
 echo "        after $(($(now_ms) - start)) ms (--node-down 4s)"
 check "it is shown as down" node_state_is h1 w3 down
 check "what it runs goes on there" runs_containers h3 4
-check "a service is deleted meanwhile" w h1 service delete gone --detach
+check "a deploy that changes nothing there succeeds, and names it" says 'w3 is down' deploy_edge
+check "a service is deleted meanwhile" w h1 service delete edge_gone --detach
 check "and another changed" w h1 service update changed --env-add STEP=2 --update-monitor 1s --detach
 fleet_heal h3
 start=$(now_ms)

@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # An edit and a reboot leave a database with its data. A service without data moves away and back, and loses no request.
+# A disposable cache moves away too.
 use data
 VOLUME=/www "$E2E/../../scripts/web-image.sh" "$MACHINE/volume.tar" web:volume
 fleet_up h1 h2
@@ -16,6 +17,9 @@ app='  app: {image: web:demo, stop_grace_period: 0s}'
 compose h1:site "$app" "$(IMAGE=web:volume svc db '')"
 check "two services" site up -d
 check "run on the worker" equal "$(node_of site_app) $(node_of site_db)" "h2 h2"
+compose h1:extra "$(IMAGE=web:volume svc cache '' '' 'x-warren: {disposable: true}')"
+check "as does a cache" api stack deploy -c /srv/extra/compose.yaml extra
+mark extra_cache /www cached
 api node activate h1 >/dev/null
 mark site_db /www rows
 
@@ -33,6 +37,8 @@ begin_shutdown h2
 check "the worker shuts down" eventually 90 is_off h2
 fleet_power_off h2
 check "the service without data has moved" runs_on site_app h1
+check "so has the cache" runs_on extra_cache h1
+check "which starts empty" has extra_cache /www none
 check "the node stays off until it would count as lost" eventually 60 node_is h2 DOWN
 check "it is listed as rebooting" node_state_is h1 h2 rebooting
 check "status reports the database" refuses 1 'service site_db is down while node h2 reboots' api status
@@ -40,6 +46,9 @@ fleet_boot h2
 check "it boots" with_systemd_stub starts h2 start
 check "and is ready" eventually 60 node_state_is h1 h2 ready
 check "the database has its data" has site_db /www rows
+check "the old cache is in the trash" eventually 30 is_in cached h2:trash
+check "without a warning" status_holds 'all(.conditions[]?; .kind != "data-left-behind")'
+api service delete extra_cache >/dev/null
 
 check "a rebalance names what it holds back" says 'site_app.1 stays on h1' api node rebalance
 check "and moves it on request" api node rebalance --single-replicas

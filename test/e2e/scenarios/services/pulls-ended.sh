@@ -11,8 +11,12 @@ hub_publish library/large:1 large 40 40
 require "that is nearly full" on h1 fallocate -l 230M /var/lib/warren/ballast
 hub_forget
 check "an image that does not fit is refused" refuses 1 'does not fit' api image pull large:1
-check "and again" refuses 1 'does not fit' api image pull large:1
+check "and so is a task's pull" refuses '1|6' 'does not fit' api service create large --image large:1 --timeout 15s
 check "without a second download" hub_sent_at_most 100 library/large:1
+require "the service is deleted" api service delete large
+hub_forget
+check "a pull by hand" refuses 1 'does not fit' api image pull large:1
+check "tries again" hub_has_sent 1000000
 on h1 rm /var/lib/warren/ballast
 check "with more room it is pulled at once" api image pull large:1
 

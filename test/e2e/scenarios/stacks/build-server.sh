@@ -109,7 +109,7 @@ echo "  -- what cannot be built"
 # builds LINE...: `docker buildx build` of that Dockerfile.
 builds() { printf '%s\n' "$@" >"$MACHINE/Dockerfile" && cli docker buildx build --load -t tried -f "$MACHINE/Dockerfile" .; }
 hub_publish private/base:1 private
-check "a refused base names the login" refuses 1 "$builder login docker.io" builds 'FROM private/base:1'
+check "a refused base names the login" refuses_matching 1 "$builder login .* docker.io" builds 'FROM private/base:1'
 check "a heredoc names its line" refuses 1 'Dockerfile:2 has a heredoc' builds 'FROM caddy:2' 'RUN <<END' true END
 
 echo "  -- the disk levels off"

@@ -53,7 +53,11 @@ for node in h2 h3; do
 done
 wait "${prunes[@]}"
 check "also after two nodes were pruned at once" has_builds 2
+load_image h2 >/dev/null
+api service create nightly --image web:demo --schedule '0 0 29 2 *' >/dev/null 2>&1
 for round in $(seq 10); do REPLICAS=0 ROUND=$round build "" --detach >/dev/null 2>&1; done
 check "until it has left the history" eventually 60 has_builds 1
 check "which is an event" says 'removed: no node has a copy' api events --since 1h --kind image
 check "and the other still runs" build ""
+has_spare() { api image list --node h3 -o json | jq -e 'any(.spare and .reference == "docker.io/library/web:demo")'; }
+check "a job's image has meanwhile got a spare copy on the other worker" eventually 20 has_spare

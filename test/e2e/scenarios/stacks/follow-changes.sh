@@ -90,8 +90,9 @@ check "it is not tried again" lacks Deploying follow
 edit proxy/compose.yaml '/oops/d'
 write proxy/conf.d/c.conf bad
 push "Configure it badly"
-check "a rehearsal fails" refuses 1 'the merge has already changed proxy/conf.d/c.conf' follow --rehearse
+check "a rehearsal fails" refuses 1 'in the rehearsal' follow --rehearse
 check "and leaves the container" serves 8002 conf '2 2 2'
+check "and its file" equal "$(on_host cat /srv/apps/proxy/conf.d/c.conf)" 2
 write proxy/conf.d/c.conf 2
 write proxy/b.conf bad
 push "Configure it badly again"
@@ -114,15 +115,16 @@ check "and restarts nothing" serves 8001 starts '1 2'
 edit db/compose.yaml s/db:2/db:missing/
 push "Mistype the tag"
 check "a tag that does not exist fails" refuses 1 'does not run in db' follow
-check "for good" lacks Deploying follow
+check "and is tried again" refuses 1 'does not run in db' follow
 
 echo "  -- the checkout and its remote"
 author reset --quiet --hard HEAD~
+author commit --quiet --amend -m "Revert the migration again"
 write site/src/page four
 push "Rewrite the history"
-check "a rewritten history is refused" refuses 1 "git reset --keep '@{upstream}'" follow
+check "a rewritten history is refused" refuses 1 "git reset --soft '@{upstream}'" follow
 check "with an alert" alerted 'cannot be merged'
-check "the advice" on_host git -C /srv/apps reset --keep '@{upstream}'
+check "the advice" on_host git -C /srv/apps reset --soft '@{upstream}'
 check "lets the next pass deploy" follow
 check "the new history" serves 8003 page four
 check "with the data whole" serves 8001 rows precious
@@ -203,8 +205,9 @@ check "and is tried again once it is there" says 'Stack deployed: db' follow
 write db/compose.override.yaml 'services: {db: {environment: {A: b}}}'
 push "Add an override"
 check "a new override file is reported" refuses 1 'compose.override.yaml is new' follow
-check "until a deploy by hand" by_hand db
-check "has read it" follow
+check "--deploy writes it" refuses 1 "has the commit's files" follow --deploy db
+check "and a deploy by hand" by_hand db
+check "reads it" follow
 check "the timer ends" follow --disable
 
 echo "  -- the owner's hand"

@@ -40,6 +40,14 @@ check "and keeps .env" serves 8001 word untracked
 check "runs no hook" on_host test ! -e /srv/apps/hooked
 check "and the list has its commit" listed shop commit "$(pushed)"
 check "the next pass does nothing" lacks Deploying follow
+as_owner sh -c 'echo mine >shop/shop.conf'
+write shop/shop.conf three
+push "Change it again"
+check "a commit that would overwrite an edit waits" refuses 1 'not in git' follow
+check "under a condition" conditions_are follow-waiting
+check "--deploy ends the wait" says 'are kept in' follow --deploy shop
+check "with the commit's file" serves 8001 conf three
+check "and a copy of the edit" as_owner grep -r mine .git/warren-kept
 
 as_owner chmod o+w shop/compose.yaml
 check "a file that others can write is refused" refuses 1 'chmod go-w /srv/apps/shop/compose.yaml' follow

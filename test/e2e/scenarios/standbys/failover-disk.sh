@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2154
+# suite: test-all
 # The file system of a volume with `failover: auto` goes read-only after an error. Its node stays up.
 use replicas failovers
 require "a cluster with a service" replicas_up ext4

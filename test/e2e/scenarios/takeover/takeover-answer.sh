@@ -14,7 +14,7 @@ for file in /usr/bin/{docker,podman,buildah}; do [ ! -e "$file" ] || on_host mou
 printf 'Package: %s\nStatus: install ok installed\nVersion: 1\nArchitecture: all\nMaintainer: -\nDescription: -\n\n' \
   containerd docker.io runc >"$MACHINE/dpkg/status"
 unpack_docker
-settings=$(jq '."insecure-registries" = ["outside.test:5000"]' "$MACHINE/docker.json")
+settings=$(jq '."insecure-registries" = ["192.0.2.0/24"]' "$MACHINE/docker.json")
 echo "$settings" >"$MACHINE/docker.json"
 require "Docker runs" docker_start
 load_images docker

@@ -76,9 +76,17 @@ check "and undone" is_undone
 eventually 60 dock exec shop-db-1 "${SQL[@]}" 'insert into rows values (0)'
 check "another is killed there" end_at KILL 'containers stopped' 137
 check "a plain deploy does not take its copies" refuses 1 'has not finished' compose up -d --ignore-docker
+# Under another host name, the client is on no node.
+elsewhere() { in_project unshare --uts sh -c 'hostname laptop; exec "$0" "$@"' "$WARREN" "$@"; }
+check "status names it" eventually 15 refuses 1 takeover-unfinished on_host "$WARREN" status -o json
+check "the leader refuses a deploy from another machine" refuses 1 'has not finished' elsewhere compose up -d --no-build
+check "and a run" refuses '1|125' 'has not finished' elsewhere compose run --rm --no-deps db true
+check "unless an administrator overrides that" elsewhere compose up -d --dry-run --ignore-docker
+check "and none has made a service" has_no_service
 check "and doctor names it" eval 'on_host "$WARREN" doctor | grep "takeover of shop has not finished"'
 check "the next is killed while it deploys" end_at KILL 'Service created' 137
 check "and the last goes on" says 'Taken over from Docker: shop' compose up -d --from-docker
+check "which ends the condition" eventually 15 says Healthy on_host "$WARREN" status
 
 has_data() {
   equal "$(compose exec -T db "${SQL[@]}" 'select count(*) from rows' </dev/null)" "$1" &&

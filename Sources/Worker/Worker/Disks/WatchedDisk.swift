@@ -48,6 +48,17 @@ package struct WatchedDisk: Sendable {
     return fault
   }
 
+  /// - Parameter volumes: the directory of the node's volumes, and the services that write to them.
+  package func stall(volumes: (directory: String, writers: Set<String>), now: Timestamp) -> DiskFault {
+    var fault = DiskFault(.stalled, directory: directory)
+    fault.ranOutAt = now + StallDetector.stallTime * -1
+    fault.isOwn = isOwn
+    fault.fileSystem = places.first?.mount.type ?? ""
+    fault.services = (places.contains { $0.path == volumes.directory } ? volumes.writers : []).union(services).sorted()
+    fault.paths = places.filter { !$0.services.isEmpty }.map(\.path)
+    return fault
+  }
+
   /// Groups the places by disk, and leaves out the disks that neither Warren nor a service writes to.
   static func group(_ places: [Place]) -> [WatchedDisk] {
     let written = places.filter { !$0.isOwn && !$0.services.isEmpty && $0.mount.isWritableAndLocal }

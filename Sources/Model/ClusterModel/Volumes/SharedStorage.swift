@@ -1,0 +1,78 @@
+/// The state of data that several nodes reach at once: a path on a shared file system, or a network volume with a
+/// standby. The record's node is then only the place of its writers, and can change without a copy.
+/// See docs/design/shared-storage.md.
+package struct SharedStorage: Hashable, Sendable {
+  /// The nodes on which the path is proven to be the same directory. Empty for a network volume.
+  package var mounts: [NodeID: NodeMount] = [:]
+  /// The proven nodes whose mount is missing now, or does not answer.
+  package var unavailable: Set<NodeID> = []
+  /// The lower-case names of the services that may run on any of the nodes. All other users run on the record's node.
+  package var spreadUsers: Set<String> = []
+  /// Whether the users on the record's node are stopping, to start on another. None of them is placed meanwhile.
+  package var isMoving = false
+
+  package init(mounts: [NodeID: NodeMount] = [:]) { self.mounts = mounts }
+
+  /// The node that has the files on its own disk, and exports them to the others.
+  package var server: NodeID? { mounts.first(where: \.value.isLocal)?.key }
+
+  package func isProven(on node: NodeID) -> Bool { mounts.isEmpty || mounts[node] != nil }
+  package func isUsable(on node: NodeID) -> Bool { isProven(on: node) && !unavailable.contains(node) }
+}
+
+/// The file system that holds a path on one node.
+package struct NodeMount: Hashable, Sendable {
+  package var point: String
+  /// The type and the source are empty for a local file system, because a device's name may change at a boot.
+  package var type: String
+  package var source: String
+
+  package init(point: String, type: String = "", source: String = "") {
+    self.point = point
+    self.type = type
+    self.source = source
+  }
+
+  package var isLocal: Bool { type.isEmpty }
+}
+
+/// One step of the proof that a path is the same directory on several nodes. A node answers with the mount of each
+/// path at which the step has succeeded.
+package struct MountQuery: Hashable, Sendable {
+  package enum Step: UInt8, Sendable {
+    case inspect = 1
+    case writeToken, findToken, removeToken
+  }
+
+  package var step: Step
+  package var paths: [String]
+  package var token: String
+
+  package init(_ step: Step, paths: [String], token: String = "") {
+    self.step = step
+    self.paths = paths
+    self.token = token
+  }
+}
+
+extension ClusterVolume {
+  /// Whether the service mounts this data from any node, so that the record's node does not matter to it.
+  package func isSpread(for service: String) -> Bool {
+    shared.map { $0.spreadUsers.contains(service.lowercased()) } ?? options.isShared
+  }
+}
+
+extension VolumeBinding {
+  /// Sets what follows from the record's `shared` for a task of `service` on `node`.
+  package mutating func followSharing(of record: ClusterVolume, service: String, node: NodeID) {
+    guard record.shared != nil || record.options.isShared else { return }
+    pins = !record.isSpread(for: service)
+    mount = record.shared?.mounts[node]
+    isSpread = !pins && mount != nil
+  }
+}
+
+extension [ClusterVolume] {
+  /// Whether another node has all of this data as it is, so that a failover loses nothing.
+  package var needNoCopy: Bool { !isEmpty && allSatisfy { $0.shared != nil } }
+}
