@@ -1,11 +1,15 @@
 #!/usr/bin/env bash
-# debian-image.sh postgres|postgres17|redis|nginx|prometheus|app OUT.tar: makes the image NAME:debian from the packages
-# of this machine's Debian mirror, without a registry. Each behaves like the official image as far as the demo and the
-# tests need. Needs root and mmdebstrap.
+# debian-image.sh postgres|postgres17|postgres18|redis|nginx|prometheus|app OUT.tar: makes the image NAME:debian from
+# the packages of this machine's Debian mirror, without a registry. Each behaves like the official image as far as the
+# demo and the tests need. postgres-conda-VERSION has conda-forge's server instead. Needs root and mmdebstrap.
 set -euo pipefail
 kind=$1 out=$2
-suite=bookworm major=15
-if [ "$kind" = postgres17 ]; then kind=postgres suite=trixie major=17; fi
+suite=bookworm major=15 conda=''
+case $kind in
+  postgres17) kind=postgres suite=trixie major=17 ;;
+  postgres18) kind=postgres suite=sid major=18 ;;
+  postgres-conda-*) conda=${kind##*-} kind=postgres major=${conda%%.*} ;;
+esac
 root=$(mktemp -d)
 trap 'rm -rf --one-file-system "$root"' EXIT
 chmod 755 "$root"
@@ -29,8 +33,17 @@ entrypoint() { install -m 755 /dev/stdin "$root/usr/local/bin/entrypoint"; }
 
 case $kind in
   postgres)
-    extract "postgresql-$major,sqlite3"
-    install -d -o 999 -g 999 -m 1777 "$root/var/lib/postgresql/data" "$root/run/postgresql"
+    programs=/usr/lib/postgresql/$major/bin volume=/var/lib/postgresql/data data=/var/lib/postgresql/data
+    [ "$major" -lt 18 ] || volume=/var/lib/postgresql data=/var/lib/postgresql/$major/docker
+    if [ -n "$conda" ]; then
+      extract libc-bin
+      micromamba create -q -y -p "$root/opt/postgres" --relocate-prefix /opt/postgres --always-copy -c conda-forge \
+        "postgresql=$conda"
+      programs=/opt/postgres/bin
+    else
+      extract "postgresql-$major,sqlite3"
+    fi
+    install -d -o 999 -g 999 -m 1777 "$root$volume" "$root/run/postgresql"
     ln -sfn /run "$root/var/run"
     entrypoint <<'END'
 #!/bin/sh
@@ -38,6 +51,8 @@ set -eu
 [ "$1" = postgres ] || exec "$@"
 if [ "$(id -u)" = 0 ]; then
   [ -z "${POSTGRES_PASSWORD_FILE:-}" ] || export POSTGRES_PASSWORD="$(cat "$POSTGRES_PASSWORD_FILE")"
+  [ -z "${POSTGRES_USER_FILE:-}" ] || export POSTGRES_USER="$(cat "$POSTGRES_USER_FILE")"
+  mkdir -p "$PGDATA"
   chown -R postgres: "$PGDATA"
   chmod 700 "$PGDATA"
   exec setpriv --reuid postgres --regid postgres --clear-groups "$0" "$@"
@@ -45,10 +60,12 @@ fi
 if [ ! -s "$PGDATA/PG_VERSION" ]; then
   [ -n "${POSTGRES_PASSWORD:-}" ] || { echo "error: a new database needs POSTGRES_PASSWORD" >&2 && exit 1; }
   printf %s "$POSTGRES_PASSWORD" >/tmp/password
-  initdb --pwfile /tmp/password --auth-local trust --auth-host scram-sha-256
+  initdb --pwfile /tmp/password --username "${POSTGRES_USER:-postgres}" ${POSTGRES_INITDB_ARGS:-}
   rm /tmp/password
-  echo 'host all all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
-  printf "listen_addresses = '*'\njit = off\n" >>"$PGDATA/postgresql.conf"
+  echo 'host all all all md5' >>"$PGDATA/pg_hba.conf"
+  echo "listen_addresses = '*'" >>"$PGDATA/postgresql.conf"
+  # The image has no LLVM. Older servers lack this setting.
+  ! postgres -C jit >/dev/null 2>&1 || echo 'jit = off' >>"$PGDATA/postgresql.conf"
   if [ -d /docker-entrypoint-initdb.d ]; then
     pg_ctl start --options "-c listen_addresses=''"
     for script in /docker-entrypoint-initdb.d/*.sql; do psql -v ON_ERROR_STOP=1 -f "$script"; done
@@ -57,8 +74,8 @@ if [ ! -s "$PGDATA/PG_VERSION" ]; then
 fi
 exec "$@"
 END
-    config='"Entrypoint":["entrypoint"],"Cmd":["postgres"],"StopSignal":"SIGINT","Volumes":{"/var/lib/postgresql/data":{}},
-      "Env":["PATH=/usr/lib/postgresql/'$major'/bin:/usr/local/bin:/usr/bin:/bin","PGDATA=/var/lib/postgresql/data"]'
+    config='"Entrypoint":["entrypoint"],"Cmd":["postgres"],"StopSignal":"SIGINT","Volumes":{"'$volume'":{}},
+      "Env":["PATH='$programs':/usr/local/bin:/usr/bin:/bin","PGDATA='$data'"]'
     ;;
   redis)
     extract redis-server
@@ -82,7 +99,7 @@ END
     config='"Cmd":["busybox","httpd","-f","-p","8000","-h","/app"],"Env":["PATH=/usr/lib/postgresql/15/bin:/usr/bin:/bin"]'
     ;;
   *)
-    echo "error: there is no image '$kind'; use postgres, postgres17, redis, nginx, prometheus or app" >&2
+    echo "error: there is no image '$kind'; see the top of $0" >&2
     exit 2
     ;;
 esac

@@ -51,8 +51,10 @@ struct ServiceForecast {
     case .stops, .startsEmpty: explain(&effect, leftBehind: started.flatMap(dataLeftBehind))
     case .failsOver:
       guard let group = loss.failedOver[service.id], !loss.before.volumes(of: group).needNoCopy else { break }
-      let age = loss.inputs.standbys[group.id]?.replica?.age ?? .zero
-      effect.writesAtStake = max(group.policy.interval, .seconds(age.components.seconds + 1)).wire
+      let replica = loss.inputs.standbys[group.id]?.replica
+      let age = Duration.seconds((replica?.age.components.seconds ?? 0) + 1)
+      let countsFromLog = replica.map { $0.walAge == $0.age } == true
+      effect.writesAtStake = (countsFromLog ? age : max(group.policy.interval, age)).wire
     case .stays: effect.reason = "its data is on \(loss.node)"
     case .serves, .moves: effect.reason = remarks(running: running, started: started).joined(separator: "; ")
     }

@@ -71,6 +71,7 @@ package enum Daemon {
       pages.certificateExpiries = parts.certificateExpiries
       pages.conditions = parts.conditions
       pages.standbyAges = parts.standbyAges
+      pages.walLags = parts.walLags
       services.append(
         ObservabilityServer(
           host: address.host, port: address.port, isRequired: configuration.metricsAddressIsRequired, ports: metrics,

@@ -41,6 +41,12 @@ package struct FileRoot: Sendable {
     isContainer && directory === top && ["proc", "sys"].contains(name.text)
   }
 
+  /// The start of a regular file, as text.
+  package func text(ofFile path: String, atMost limit: Int) throws -> String {
+    guard let file = try locate(path, followsLink: true).inode else { throw Errno.noSuchFileOrDirectory }
+    return try file.text(atMost: limit)
+  }
+
   /// - Parameter followsLink: whether to follow a link at the end of the path. A trailing slash always does that.
   func locate(_ text: String, followsLink: Bool) throws -> Location {
     let path = RawPath(text.utf8)

@@ -60,6 +60,16 @@ package final class Inode: Sendable {
     return lines.first { $0.hasPrefix("mnt_id:") }.map(String.init)
   }
 
+  /// The start of a regular file, as text.
+  package func text(atMost limit: Int) throws -> String {
+    guard kind == .file else { throw Errno.invalidArgument }
+    let file = try withExtendedLifetime(self) { try FileDescriptor.open(path, .readOnly, options: .closeOnExec) }
+    defer { try? file.close() }
+    var bytes = [UInt8](repeating: 0, count: limit)
+    let count = try bytes.withUnsafeMutableBytes { try file.read(into: $0) }
+    return String(decoding: bytes.prefix(count), as: UTF8.self)
+  }
+
   package func linkTarget() throws -> RawPath {
     var buffer = RawPath(repeating: 0, count: Int(PATH_MAX))
     let count = readlinkat(descriptor, "", &buffer, Int(PATH_MAX))

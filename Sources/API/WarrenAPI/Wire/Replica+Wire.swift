@@ -12,6 +12,7 @@ extension Replica {
     confirmedAt = Timestamp(wire: wire.confirmedAt)
     age = Duration(wire: wire.age)
     isAgeEstimated = wire.ageEstimated
+    if wire.hasWalAge { walAge = Duration(wire: wire.walAge) }
   }
 
   package var wire: Warren_V1_Replica {
@@ -25,6 +26,7 @@ extension Replica {
       $0.confirmedAt = confirmedAt.wire
       $0.age = age.wire
       $0.ageEstimated = isAgeEstimated
+      if let walAge { $0.walAge = walAge.wire }
     }
   }
 }
@@ -41,6 +43,8 @@ extension ReplicaStatus {
     isOutOfRoom = wire.outOfRoom
     verification = ReplicaVerification(wire: wire.verification)
     unwritableDataIDs = Set(wire.unwritableDataIds)
+    walProblem = wire.walProblem.clipped(toBytes: 400)
+    walDetail = wire.walDetail.clipped(toBytes: 700)
   }
 
   package var wire: Warren_V1_ReplicaStatus {
@@ -56,6 +60,8 @@ extension ReplicaStatus {
       $0.outOfRoom = isOutOfRoom
       $0.verification = verification.wire
       $0.unwritableDataIds = unwritableDataIDs.sorted()
+      $0.walProblem = walProblem
+      $0.walDetail = walDetail
     }
   }
 }

@@ -12,6 +12,8 @@ extension StandbyPolicy {
     if wire.hasMaxLoss { maxLoss = Duration(wire: wire.maxLoss) }
     if wire.hasMaxFreeze { maxFreeze = Duration(wire: wire.maxFreeze) }
     if wire.hasBandwidth { bandwidth = wire.bandwidth == 0 ? nil : wire.bandwidth }
+    if wire.hasWal { streamsWAL = wire.wal }
+    keepsInterval = streamsWAL && (wire.keepsInterval || base.keepsInterval)
   }
 
   package var wire: Warren_V1_StandbyPolicy {
@@ -22,6 +24,8 @@ extension StandbyPolicy {
       $0.maxLoss = maxLoss.wire
       $0.maxFreeze = maxFreeze.wire
       if let bandwidth { $0.bandwidth = bandwidth }
+      if streamsWAL { $0.wal = true }
+      $0.keepsInterval = keepsInterval
     }
   }
 }

@@ -1673,6 +1673,19 @@ package nonisolated struct Warren_V1_StandbyPolicy: Sendable {
   /// Clears the value of `bandwidth`. Subsequent reads from it will return its default value.
   package mutating func clearBandwidth() {self._bandwidth = nil}
 
+  /// stream PostgreSQL's write-ahead log. Needs feature level 15.
+  package var wal: Bool {
+    get {_wal ?? false}
+    set {_wal = newValue}
+  }
+  /// Returns true if `wal` has been explicitly set.
+  package var hasWal: Bool {self._wal != nil}
+  /// Clears the value of `wal`. Subsequent reads from it will return its default value.
+  package mutating func clearWal() {self._wal = nil}
+
+  /// with wal: the interval was chosen, and also holds while the log streams
+  package var keepsInterval: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1682,6 +1695,7 @@ package nonisolated struct Warren_V1_StandbyPolicy: Sendable {
   fileprivate var _maxLoss: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _maxFreeze: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _bandwidth: Int64? = nil
+  fileprivate var _wal: Bool? = nil
 }
 
 package nonisolated struct Warren_V1_BackupPolicy: Sendable {
@@ -3699,7 +3713,7 @@ nonisolated extension Warren_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StandbyPolicy"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}interval\0\u{1}failover\0\u{3}max_loss\0\u{3}max_freeze\0\u{1}bandwidth\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}interval\0\u{1}failover\0\u{3}max_loss\0\u{3}max_freeze\0\u{1}bandwidth\0\u{1}wal\0\u{3}keeps_interval\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3713,6 +3727,8 @@ nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProto
       case 4: try { try decoder.decodeSingularMessageField(value: &self._maxLoss) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._maxFreeze) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self._bandwidth) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self._wal) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.keepsInterval) }()
       default: break
       }
     }
@@ -3741,6 +3757,12 @@ nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._bandwidth {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
     } }()
+    try { if let v = self._wal {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
+    } }()
+    if self.keepsInterval != false {
+      try visitor.visitSingularBoolField(value: self.keepsInterval, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3751,6 +3773,8 @@ nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProto
     if lhs._maxLoss != rhs._maxLoss {return false}
     if lhs._maxFreeze != rhs._maxFreeze {return false}
     if lhs._bandwidth != rhs._bandwidth {return false}
+    if lhs._wal != rhs._wal {return false}
+    if lhs.keepsInterval != rhs.keepsInterval {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

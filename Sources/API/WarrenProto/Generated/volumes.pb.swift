@@ -926,6 +926,22 @@ package nonisolated struct Warren_V1_StandbyStatus: @unchecked Sendable {
     set {_uniqueStorage()._sizeBytes = newValue}
   }
 
+  /// the most that the database would lose; absent if no log continues the copy
+  package var walLag: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._walLag ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._walLag = newValue}
+  }
+  /// Returns true if `walLag` has been explicitly set.
+  package var hasWalLag: Bool {_storage._walLag != nil}
+  /// Clears the value of `walLag`. Subsequent reads from it will return its default value.
+  package mutating func clearWalLag() {_uniqueStorage()._walLag = nil}
+
+  /// why the log does not stream, and the cure
+  package var walProblem: String {
+    get {_storage._walProblem}
+    set {_uniqueStorage()._walProblem = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1529,45 +1545,53 @@ package nonisolated struct Warren_V1_UndeleteVolumeResponse: Sendable {
   fileprivate var _volume: Warren_V1_Volume? = nil
 }
 
-package nonisolated struct Warren_V1_UpdateVolumeRequest: Sendable {
+package nonisolated struct Warren_V1_UpdateVolumeRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// id, name or path
-  package var id: String = String()
+  package var id: String {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
 
   /// without a method = the default
   package var backup: Warren_V1_BackupPolicy {
-    get {_backup ?? Warren_V1_BackupPolicy()}
-    set {_backup = newValue}
+    get {_storage._backup ?? Warren_V1_BackupPolicy()}
+    set {_uniqueStorage()._backup = newValue}
   }
   /// Returns true if `backup` has been explicitly set.
-  package var hasBackup: Bool {self._backup != nil}
+  package var hasBackup: Bool {_storage._backup != nil}
   /// Clears the value of `backup`. Subsequent reads from it will return its default value.
-  package mutating func clearBackup() {self._backup = nil}
+  package mutating func clearBackup() {_uniqueStorage()._backup = nil}
 
   /// With one of these two, an absent `backup` is left as it is.
   package var standby: Warren_V1_StandbyPolicy {
-    get {_standby ?? Warren_V1_StandbyPolicy()}
-    set {_standby = newValue}
+    get {_storage._standby ?? Warren_V1_StandbyPolicy()}
+    set {_uniqueStorage()._standby = newValue}
   }
   /// Returns true if `standby` has been explicitly set.
-  package var hasStandby: Bool {self._standby != nil}
+  package var hasStandby: Bool {_storage._standby != nil}
   /// Clears the value of `standby`. Subsequent reads from it will return its default value.
-  package mutating func clearStandby() {self._standby = nil}
+  package mutating func clearStandby() {_uniqueStorage()._standby = nil}
 
-  package var removeStandby: Bool = false
+  package var removeStandby: Bool {
+    get {_storage._removeStandby}
+    set {_uniqueStorage()._removeStandby = newValue}
+  }
 
   /// remove a standby although it may be the only copy
-  package var force: Bool = false
+  package var force: Bool {
+    get {_storage._force}
+    set {_uniqueStorage()._force = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _backup: Warren_V1_BackupPolicy? = nil
-  fileprivate var _standby: Warren_V1_StandbyPolicy? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_UpdateVolumeResponse: Sendable {
@@ -2852,7 +2876,7 @@ nonisolated extension Warren_V1_SupersededData: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StandbyStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}state\0\u{1}age\0\u{1}reason\0\u{1}policy\0\u{1}volumes\0\u{3}failover_obstacle\0\u{3}auto_ready\0\u{3}last_failover\0\u{1}verification\0\u{3}size_bytes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}state\0\u{1}age\0\u{1}reason\0\u{1}policy\0\u{1}volumes\0\u{3}failover_obstacle\0\u{3}auto_ready\0\u{3}last_failover\0\u{1}verification\0\u{3}size_bytes\0\u{3}wal_lag\0\u{3}wal_problem\0")
 
   fileprivate class _StorageClass {
     var _nodeID: String = String()
@@ -2866,6 +2890,8 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
     var _lastFailover: Warren_V1_FailoverRecord? = nil
     var _verification: Warren_V1_StandbyVerification? = nil
     var _sizeBytes: Int64 = 0
+    var _walLag: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _walProblem: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2887,6 +2913,8 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
       _lastFailover = source._lastFailover
       _verification = source._verification
       _sizeBytes = source._sizeBytes
+      _walLag = source._walLag
+      _walProblem = source._walProblem
     }
   }
 
@@ -2916,6 +2944,8 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
         case 9: try { try decoder.decodeSingularMessageField(value: &_storage._lastFailover) }()
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._verification) }()
         case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._sizeBytes) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._walLag) }()
+        case 13: try { try decoder.decodeSingularStringField(value: &_storage._walProblem) }()
         default: break
         }
       }
@@ -2961,6 +2991,12 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
       if _storage._sizeBytes != 0 {
         try visitor.visitSingularInt64Field(value: _storage._sizeBytes, fieldNumber: 11)
       }
+      try { if let v = _storage._walLag {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
+      if !_storage._walProblem.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._walProblem, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2981,6 +3017,8 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
         if _storage._lastFailover != rhs_storage._lastFailover {return false}
         if _storage._verification != rhs_storage._verification {return false}
         if _storage._sizeBytes != rhs_storage._sizeBytes {return false}
+        if _storage._walLag != rhs_storage._walLag {return false}
+        if _storage._walProblem != rhs_storage._walProblem {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -3964,51 +4002,95 @@ nonisolated extension Warren_V1_UpdateVolumeRequest: SwiftProtobuf.Message, Swif
   package static let protoMessageName: String = _protobuf_package + ".UpdateVolumeRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}backup\0\u{2}b\u{1}standby\0\u{3}remove_standby\0\u{1}force\0")
 
+  fileprivate class _StorageClass {
+    var _id: String = String()
+    var _backup: Warren_V1_BackupPolicy? = nil
+    var _standby: Warren_V1_StandbyPolicy? = nil
+    var _removeStandby: Bool = false
+    var _force: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _backup = source._backup
+      _standby = source._standby
+      _removeStandby = source._removeStandby
+      _force = source._force
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._backup) }()
-      case 100: try { try decoder.decodeSingularMessageField(value: &self._standby) }()
-      case 101: try { try decoder.decodeSingularBoolField(value: &self.removeStandby) }()
-      case 102: try { try decoder.decodeSingularBoolField(value: &self.force) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._backup) }()
+        case 100: try { try decoder.decodeSingularMessageField(value: &_storage._standby) }()
+        case 101: try { try decoder.decodeSingularBoolField(value: &_storage._removeStandby) }()
+        case 102: try { try decoder.decodeSingularBoolField(value: &_storage._force) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.id.isEmpty {
-      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
-    }
-    try { if let v = self._backup {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    try { if let v = self._standby {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
-    } }()
-    if self.removeStandby != false {
-      try visitor.visitSingularBoolField(value: self.removeStandby, fieldNumber: 101)
-    }
-    if self.force != false {
-      try visitor.visitSingularBoolField(value: self.force, fieldNumber: 102)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._id.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
+      }
+      try { if let v = _storage._backup {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._standby {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
+      } }()
+      if _storage._removeStandby != false {
+        try visitor.visitSingularBoolField(value: _storage._removeStandby, fieldNumber: 101)
+      }
+      if _storage._force != false {
+        try visitor.visitSingularBoolField(value: _storage._force, fieldNumber: 102)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_UpdateVolumeRequest, rhs: Warren_V1_UpdateVolumeRequest) -> Bool {
-    if lhs.id != rhs.id {return false}
-    if lhs._backup != rhs._backup {return false}
-    if lhs._standby != rhs._standby {return false}
-    if lhs.removeStandby != rhs.removeStandby {return false}
-    if lhs.force != rhs.force {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._backup != rhs_storage._backup {return false}
+        if _storage._standby != rhs_storage._standby {return false}
+        if _storage._removeStandby != rhs_storage._removeStandby {return false}
+        if _storage._force != rhs_storage._force {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1582,6 +1582,15 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .pullSpare(newValue)}
   }
 
+  /// of this standby group; needs feature level 15; answered with replica_status
+  package var replayWal: String {
+    get {
+      if case .replayWal(let v)? = _storage._request {return v}
+      return String()
+    }
+    set {_uniqueStorage()._request = .replayWal(newValue)}
+  }
+
   /// for calls about an image, when the cluster has one for the image's registry
   package var login: Warren_V1_RegistryLogin {
     get {_storage._login ?? Warren_V1_RegistryLogin()}
@@ -1666,6 +1675,8 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     case pruneDownloads(Bool)
     /// NAME@DIGEST; needs feature level 15; answered with has_spare
     case pullSpare(String)
+    /// of this standby group; needs feature level 15; answered with replica_status
+    case replayWal(String)
 
   }
 
@@ -2083,12 +2094,23 @@ package nonisolated struct Warren_V1_Replica: Sendable {
   /// the node has booted since confirmed_at
   package var ageEstimated: Bool = false
 
+  /// of the streamed log that continues the copy, if one does
+  package var walAge: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_walAge ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_walAge = newValue}
+  }
+  /// Returns true if `walAge` has been explicitly set.
+  package var hasWalAge: Bool {self._walAge != nil}
+  /// Clears the value of `walAge`. Subsequent reads from it will return its default value.
+  package mutating func clearWalAge() {self._walAge = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _confirmedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
   fileprivate var _age: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _walAge: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 package nonisolated struct Warren_V1_ReplicaStatus: @unchecked Sendable {
@@ -2153,6 +2175,18 @@ package nonisolated struct Warren_V1_ReplicaStatus: @unchecked Sendable {
   package var outOfRoom: Bool {
     get {_storage._outOfRoom}
     set {_uniqueStorage()._outOfRoom = newValue}
+  }
+
+  /// From the standby's node.
+  package var walProblem: String {
+    get {_storage._walProblem}
+    set {_uniqueStorage()._walProblem = newValue}
+  }
+
+  /// the output of PostgreSQL's programs
+  package var walDetail: String {
+    get {_storage._walDetail}
+    set {_uniqueStorage()._walDetail = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -4626,7 +4660,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{3}probe_mounts\0\u{4}\u{9}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0\u{4}\u{a}measure_disks\0\u{4}\u{5}list_listeners\0\u{3}guard_reserve\0\u{3}list_usage_history\0\u{4}\u{3}prune_downloads\0\u{4}\u{f}pull_spare\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{3}probe_mounts\0\u{4}\u{9}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0\u{4}\u{a}measure_disks\0\u{4}\u{5}list_listeners\0\u{3}guard_reserve\0\u{3}list_usage_history\0\u{4}\u{3}prune_downloads\0\u{4}\u{f}pull_spare\0\u{3}replay_wal\0")
 
   fileprivate class _StorageClass {
     var _number: UInt64 = 0
@@ -5244,6 +5278,14 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
             _storage._request = .pullSpare(v)
           }
         }()
+        case 196: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._request != nil {try decoder.handleConflictingOneOf()}
+            _storage._request = .replayWal(v)
+          }
+        }()
         default: break
         }
       }
@@ -5457,6 +5499,10 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
       case .pullSpare?: try {
         guard case .pullSpare(let v)? = _storage._request else { preconditionFailure() }
         try visitor.visitSingularStringField(value: v, fieldNumber: 195)
+      }()
+      case .replayWal?: try {
+        guard case .replayWal(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 196)
       }()
       default: break
       }
@@ -6111,7 +6157,7 @@ nonisolated extension Warren_V1_ReplicaPromotion: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Replica"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}generation\0\u{1}fenced\0\u{3}data_ids\0\u{3}file_data_ids\0\u{3}size_bytes\0\u{3}confirmed_at\0\u{1}age\0\u{3}age_estimated\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}generation\0\u{1}fenced\0\u{3}data_ids\0\u{3}file_data_ids\0\u{3}size_bytes\0\u{3}confirmed_at\0\u{1}age\0\u{3}age_estimated\0\u{3}wal_age\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6128,6 +6174,7 @@ nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._M
       case 7: try { try decoder.decodeSingularMessageField(value: &self._confirmedAt) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._age) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.ageEstimated) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._walAge) }()
       default: break
       }
     }
@@ -6165,6 +6212,9 @@ nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.ageEstimated != false {
       try visitor.visitSingularBoolField(value: self.ageEstimated, fieldNumber: 9)
     }
+    try { if let v = self._walAge {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6178,6 +6228,7 @@ nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._confirmedAt != rhs._confirmedAt {return false}
     if lhs._age != rhs._age {return false}
     if lhs.ageEstimated != rhs.ageEstimated {return false}
+    if lhs._walAge != rhs._walAge {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6185,7 +6236,7 @@ nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReplicaStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}replica\0\u{1}problem\0\u{1}progress\0\u{3}frozen_for\0\u{1}verification\0\u{3}unwritable_data_ids\0\u{3}out_of_room\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}replica\0\u{1}problem\0\u{1}progress\0\u{3}frozen_for\0\u{1}verification\0\u{3}unwritable_data_ids\0\u{3}out_of_room\0\u{3}wal_problem\0\u{3}wal_detail\0")
 
   fileprivate class _StorageClass {
     var _groupID: String = String()
@@ -6196,6 +6247,8 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
     var _verification: Warren_V1_StandbyVerification? = nil
     var _unwritableDataIds: [String] = []
     var _outOfRoom: Bool = false
+    var _walProblem: String = String()
+    var _walDetail: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6214,6 +6267,8 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
       _verification = source._verification
       _unwritableDataIds = source._unwritableDataIds
       _outOfRoom = source._outOfRoom
+      _walProblem = source._walProblem
+      _walDetail = source._walDetail
     }
   }
 
@@ -6240,6 +6295,8 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._verification) }()
         case 7: try { try decoder.decodeRepeatedStringField(value: &_storage._unwritableDataIds) }()
         case 8: try { try decoder.decodeSingularBoolField(value: &_storage._outOfRoom) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._walProblem) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._walDetail) }()
         default: break
         }
       }
@@ -6276,6 +6333,12 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
       if _storage._outOfRoom != false {
         try visitor.visitSingularBoolField(value: _storage._outOfRoom, fieldNumber: 8)
       }
+      if !_storage._walProblem.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._walProblem, fieldNumber: 9)
+      }
+      if !_storage._walDetail.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._walDetail, fieldNumber: 10)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6293,6 +6356,8 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
         if _storage._verification != rhs_storage._verification {return false}
         if _storage._unwritableDataIds != rhs_storage._unwritableDataIds {return false}
         if _storage._outOfRoom != rhs_storage._outOfRoom {return false}
+        if _storage._walProblem != rhs_storage._walProblem {return false}
+        if _storage._walDetail != rhs_storage._walDetail {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -19,6 +19,8 @@ struct StandbyOptions: ParsableArguments {
       "With auto, the standby takes over unattended, but \(StandbyPolicy.leaseCost) (default: manual).",
       valueName: "mode"))
   var failover: Failover?
+  @Flag(inversion: .prefixedNo, help: "Stream PostgreSQL's log between copies, so that a failover loses a moment.")
+  var wal: Bool?
   @Option(durationHelp: "An older standby never takes over unattended (default: 15m).")
   var maxLoss: Duration?
   @Option(durationHelp: "How long a copy may freeze the writers (default: 5s).")
@@ -33,7 +35,7 @@ struct StandbyOptions: ParsableArguments {
 
   /// Whether a standby is requested. Any standby setting implies `--standby`.
   var isWanted: Bool {
-    standby || standbyNode != nil || failover != nil || bandwidth != nil
+    standby || standbyNode != nil || failover != nil || bandwidth != nil || wal != nil
       || [every, maxLoss, maxFreeze].contains { $0 != nil }
   }
 
@@ -53,6 +55,7 @@ struct StandbyOptions: ParsableArguments {
       if let maxLoss { $0.maxLoss = maxLoss.wire }
       if let maxFreeze { $0.maxFreeze = maxFreeze.wire }
       if let bandwidth { $0.bandwidth = bandwidth }
+      if let wal { $0.wal = wal }
     }
   }
 }

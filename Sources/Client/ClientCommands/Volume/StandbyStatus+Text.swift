@@ -6,8 +6,12 @@ import WarrenProto
 
 extension Warren_V1_StandbyStatus {
   /// A table cell with the standby copy's node and age, such as `n2:12s`. If it has no age, its state is shown instead.
+  /// The lag of a streamed log follows, as in `n2:40s,wal:1s`, unless the age already counts from the log.
   var cell: String {
-    [nodeID, hasAge ? DurationText.format(Duration(wire: age)) : state].filter { !$0.isEmpty }.joined(separator: ":")
+    let ageText = hasAge ? DurationText.format(Duration(wire: age)) : state
+    let cell = [nodeID, ageText].filter { !$0.isEmpty }.joined(separator: ":")
+    guard hasWalLag else { return cell }
+    return walLag == age ? "\(cell),wal" : "\(cell),wal:\(DurationText.format(Duration(wire: walLag)))"
   }
 
   /// A table cell that says how long ago the standby copy was last verified, or else `differed` or `never`.
@@ -31,7 +35,8 @@ extension Warren_V1_StandbyStatus {
   /// The standby's problem, or nil if it has none.
   var note: String? {
     if !reason.isEmpty { return "standby \(state): \(reason)" }
-    return failoverObstacle.isEmpty ? nil : "could not fail over: \(failoverObstacle)"
+    if !failoverObstacle.isEmpty { return "could not fail over: \(failoverObstacle)" }
+    return walProblem.isEmpty ? nil : "the log does not stream: \(walProblem)"
   }
 
   /// Like `details`, for shared storage, of which nothing is copied.
@@ -48,12 +53,19 @@ extension Warren_V1_StandbyStatus {
     let maxLoss = DurationText.format(Duration(wire: policy.maxLoss))
     let mode = policy.failover == .auto ? "auto, if the standby is younger than \(maxLoss)" : "manual"
     let limit = policy.bandwidth > 0 ? ", at up to \(ByteCount.text(policy.bandwidth))/s" : ""
-    let lines = [
-      ("Standby", "\(place), copied every \(DurationText.format(Duration(wire: policy.interval)))\(limit)"),
+    let streams = hasWalLag && walProblem.isEmpty
+    let isRare = streams && walLag == age && !policy.keepsInterval
+    let interval = isRare ? StandbyPolicy.intervalWithWAL : Duration(wire: policy.interval)
+    var lines = [
+      ("Standby", "\(place), copied every \(DurationText.format(interval))\(limit)"),
       ("Standby age", hasAge ? DurationText.format(Duration(wire: age)) : "no copy yet"),
       ("Verified", verifiedText), ("Room", roomText),
-      ("Failover", "\(mode); \(StandbyPolicy.lossWarning)"),
+      ("Failover", "\(mode); \(streams ? StandbyPolicy.walLossWarning : StandbyPolicy.lossWarning)"),
     ]
+    if policy.wal {
+      let lag = DurationText.format(Duration(wire: walLag))
+      lines.insert(("Database log", streams ? "streams, at most \(lag) behind" : "does not stream"), at: 2)
+    }
     return lines + (volumes.count > 1 ? [("Copied together", volumes.joined(separator: ", "))] : [])
   }
 }

@@ -24,16 +24,21 @@ enum ComposeStandby {
     for field in try value.fields() {
       switch field.key.replacing("-", with: "_") {
       case "node": policy.node = try field.value.text().isEmpty ? nil : NodeID(field.value.text())
-      case "every": policy.interval = try field.value.text(DurationText.parse)
+      case "every":
+        policy.interval = try field.value.text(DurationText.parse)
+        policy.keepsInterval = true
+      case "wal": policy.streamsWAL = try field.value.flag()
       case "failover": policy.failover = try field.value.choice([("manual", .manual), ("auto", .auto)])
       case "max_loss": policy.maxLoss = try field.value.text(DurationText.parse)
       case "max_freeze": policy.maxFreeze = try field.value.text(DurationText.parse)
       case "bandwidth":
         let bytes = try field.value.text(ByteSize.parse)
         policy.bandwidth = bytes == 0 ? nil : bytes
-      default: throw DocumentError.unknown(field, ["node", "every", "failover", "max_loss", "max_freeze", "bandwidth"])
+      default:
+        throw DocumentError.unknown(field, ["node", "every", "failover", "wal", "max_loss", "max_freeze", "bandwidth"])
       }
     }
+    if !policy.streamsWAL { policy.keepsInterval = false }
     do { try policy.validate() } catch { throw value.error(error.message) }
     return policy
   }
@@ -49,7 +54,10 @@ extension ComposeService {
     let own = try ComposeStandby.value(of: service)
     guard let value = try own ?? resources.defaultStandby() else { return }
     spec.defaultStandby = try ComposeStandby.policy(value)
-    // The spec does not say where its default was written, so only the reader can see this contradiction.
+    // The spec does not say where its default was written, so only the reader can see these two mistakes.
+    if own == nil, spec.defaultStandby?.streamsWAL == true {
+      throw value.error("'wal' is only for PostgreSQL; set it on the database's service or volume, not for the file")
+    }
     if own != nil, spec.defaultStandby != nil, spec.isDisposable {
       throw value.error(
         "service \(key) is disposable and asks for a standby; leave one of the two keys out, "

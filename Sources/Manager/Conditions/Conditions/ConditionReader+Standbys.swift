@@ -26,10 +26,24 @@ extension ConditionReader {
 
   /// The age of each volume's standby, by name; nil for a volume without a copy. Empty on a follower.
   package func standbyAges(in view: StoreView, now: Timestamp) -> [String: Duration?] {
+    ages(in: view, now: now, of: { _ in true }, \.age)
+  }
+
+  /// Like `standbyAges`, for the streamed logs of the volumes whose standbys ask for one.
+  package func walLags(in view: StoreView, now: Timestamp) -> [String: Duration?] {
+    ages(in: view, now: now, of: \.streamsWAL, \.walAge)
+  }
+
+  private func ages(
+    in view: StoreView, now: Timestamp, of isIncluded: (StandbyPolicy) -> Bool, _ age: (Replica) -> Duration?
+  ) -> [String: Duration?] {
     var ages: [String: Duration?] = [:]
     let reports = replicas.reports(of: view.standbyGroups, now: now)
-    for status in StandbyStatus.all(in: view, reports: reports, now: now) where status.report != nil {
-      for volume in view.volumes(of: status.group) { ages.updateValue(status.replica?.age, forKey: volume.name) }
+    for status in StandbyStatus.all(in: view, reports: reports, now: now)
+    where status.report != nil && isIncluded(status.group.policy) {
+      for volume in view.volumes(of: status.group) {
+        ages.updateValue(status.replica.flatMap(age), forKey: volume.name)
+      }
     }
     return ages
   }

@@ -17,7 +17,8 @@ enum StandbyConditions {
         guard inputs.view.hasPrimary(status.group) else { return [] }
         let records = status.placement.records
         guard let name = (records.first { $0.standby != nil } ?? records.first)?.name else { return [] }
-        return [copy, freeze, failover, verification, recovery].compactMap { $0(status, name, inputs) }.map { found in
+        return [copy, stream, freeze, failover, verification, recovery].compactMap { $0(status, name, inputs) }.map {
+          found in
           var condition = found
           let nodes = [status.group.primary, status.group.standbyNode].compactMap(\.self)
           let away = nodes.filter(inputs.view.isLost)
@@ -69,6 +70,17 @@ enum StandbyConditions {
       nextStep: "warren volume inspect \(name)")
     condition.detail = status.report?.problem ?? ""
     condition.sendsDetail = true
+    return condition
+  }
+
+  private static func stream(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
+    guard let problem = status.walProblem, let replica = status.replica else { return nil }
+    var condition = Condition(
+      "standby-not-streaming", .warning, ConditionSubject("volume", name), since: inputs.now,
+      summary: "a failover of volume \(name) would lose \(DurationText.format(replica.walAge ?? replica.age)) of "
+        + "commits, because its log does not stream: \(problem)",
+      nextStep: "warren volume inspect \(name)")
+    condition.detail = status.report?.walDetail ?? ""
     return condition
   }
 

@@ -200,6 +200,15 @@ package struct StandbyPlacement {
   }
 }
 
+extension StandbyPlacement {
+  /// Why the data can have no stream of PostgreSQL's log. Nil if it can, or if no service uses it.
+  var obstacleToWAL: String? {
+    if services.isEmpty || services.contains(where: \.spec.looksLikePostgres) { return nil }
+    return "'wal' is only for PostgreSQL, and no such server runs in \(services.map(\.spec.name).abridgedList); "
+      + "leave the key out, or set PGDATA in the environment of a service that is one"
+  }
+}
+
 extension StandbyPolicy {
   /// Merges the policies of volumes that fail over together.
   static func strictest(of policies: [StandbyPolicy]) -> StandbyPolicy? {
@@ -208,6 +217,8 @@ extension StandbyPolicy {
       merged.node = merged.node ?? policy.node
       merged.interval = min(merged.interval, policy.interval)
       merged.bandwidth = [merged.bandwidth, policy.bandwidth].compactMap(\.self).min()
+      merged.streamsWAL = merged.streamsWAL || policy.streamsWAL
+      merged.keepsInterval = merged.keepsInterval || policy.keepsInterval
       // Copying the group takes as long as copying its slowest member.
       merged.maxFreeze = max(merged.maxFreeze, policy.maxFreeze)
       if policy.failover == merged.failover { merged.maxLoss = min(merged.maxLoss, policy.maxLoss) }

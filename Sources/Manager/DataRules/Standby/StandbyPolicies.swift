@@ -61,8 +61,13 @@ package enum StandbyPolicies {
       if !obstacles.contains(nil), let obstacle = obstacles.first ?? nil { throw refusal(obstacle) }
     }
     let placement = StandbyPlacement([volume], in: view)
-    let policy = try StandbyPolicy(wire: change, base: placement.policy ?? StandbyPolicy())
+    var policy = try StandbyPolicy(wire: change, base: placement.policy ?? StandbyPolicy())
     try policy.validate()
+    if policy.streamsWAL {
+      try view.require(.survival)
+      if change.wal, let obstacle = placement.obstacleToWAL { throw refusal(obstacle) }
+      if change.hasInterval || policy.interval != StandbyPolicy().interval { policy.keepsInterval = true }
+    }
     if placement.records.contains(where: { $0.isPath && $0.origin?.path.isEmpty == true }) {
       throw refusal("Warren 0.2.0 did not record its relative paths; deploy its Compose file again first")
     }

@@ -19,6 +19,10 @@ enum StandbyReview {
       if reviewed[user.service.id]?.contains(user.slot) == true { continue }
       let placement = StandbyPlacement([], user: user, graph: graph, in: transaction.view)
       for other in placement.users { reviewed[other.service.id, default: []].insert(other.slot) }
+      if placement.services.contains(where: \.spec.asksForWAL), let obstacle = placement.obstacleToWAL {
+        throw WarrenError(
+          .failedPrecondition, "\(placement.title) cannot have that standby, so nothing was changed; \(obstacle)")
+      }
       let earlier = placement.records.map(\.id).compactMap(transaction.base.volume)
       let old = StandbyPlacement(earlier, user: user, graph: before, in: transaction.base)
       for text in try review(placement, after: old, in: transaction.view) {
@@ -98,7 +102,15 @@ enum StandbyReview {
           : "\(placement.title) needs no copy; its writers fail over by command, which does not stop the old ones")
     } else if policy != old.upcomingPolicy {
       let interval = DurationText.format(policy.interval)
-      texts.append("\(placement.title) is copied to a standby every \(interval); \(StandbyPolicy.lossWarning)")
+      if policy.streamsWAL {
+        texts.append(
+          "\(placement.title) is copied to a standby, and its log streams there; \(StandbyPolicy.walLossWarning)")
+      } else {
+        texts.append("\(placement.title) is copied to a standby every \(interval); \(StandbyPolicy.lossWarning)")
+      }
+      if !policy.streamsWAL, let database = placement.services.first(where: \.spec.looksLikePostgres) {
+        texts.append("with 'wal: true' in its standby, \(database.spec.name) would lose only a moment's commits")
+      }
       if policy.failover == .auto {
         texts.append("\(placement.title) fails over automatically, so \(StandbyPolicy.leaseCost)")
       }

@@ -107,7 +107,10 @@ package struct FailoverPlan: Sendable {
   func confirm(_ accepted: FailoverRequest, with reading: ReplicaReading?) throws(WarrenError) -> FailoverRequest {
     var current = try request(with: reading)
     current.isAutomatic = accepted.isAutomatic
-    if let time = current.dataTime, let oldest = accepted.dataTime, time + Self.timeTolerance >= oldest,
+    // A log's replay can fail or end early. The copy is then older than it seemed, but may still be young enough.
+    let isWithinLimit = accepted.isAutomatic && reading.map { $0.replica.age <= group.policy.maxLoss } == true
+    if let time = current.dataTime, let oldest = accepted.dataTime,
+      time + Self.timeTolerance >= oldest || isWithinLimit,
       current.emptyVolumes == accepted.emptyVolumes, current.isLossless || !accepted.isLossless
     {
       return current

@@ -109,7 +109,7 @@ package struct FailoverRunner {
   private func fence() async throws {
     let group = try FailoverPlan(request, in: store.view).group
     try await revokeLeases(of: group)
-    let reading = try await context.readReplica(of: group)
+    let reading = try await recoverReplica(of: group)
     try await context.update { transaction in
       let plan = try FailoverPlan(request, in: transaction.view)
       let fenced = try plan.confirm(request, with: reading)
@@ -120,6 +120,30 @@ package struct FailoverRunner {
         }
       }
     }
+  }
+
+  /// Has the standby's node replay the database's log, if one continues its copy.
+  /// - Returns: the copy as it is afterwards.
+  private func recoverReplica(of group: StandbyGroup) async throws -> ReplicaReading? {
+    let reading = try await context.readReplica(of: group)
+    guard reading?.replica.walAge != nil, let node = group.standbyNode else { return reading }
+    report("replaying the database's log on node \(node)")
+    let status: ReplicaStatus
+    do {
+      status = try await withCancellation(when: { await firstObstacle() }) {
+        try await context.nodes.replicas(on: node).replayWAL(ofGroup: group.id.rawValue)
+      }
+    } catch {
+      throw WarrenError(.unavailable, "the database's log was not replayed on node \(node)", cause: error)
+    }
+    // The answer's delay would make the time too late, so take that of the node's clock if it is earlier.
+    let end = status.replica.map { min($0.confirmedAt, store.now() + $0.age * -1).inWholeSeconds }
+    let text =
+      end.map { "the database's log was replayed up to \($0)" }
+      ?? "the database's log was given up, which leaves the plain copy: \(status.walProblem); \(status.walDetail)"
+    let subject = ObjectName(.volume, try store.view.findOperation(id.rawValue).subject)
+    try await context.advance(id) { $0.findings.append(Finding(.standby, subject, on: node, text: text)) }
+    return try await context.readReplica(of: group)
   }
 
   /// Turns the standby copy into the live data. Errors are retried unless the primary is back, because the standby's

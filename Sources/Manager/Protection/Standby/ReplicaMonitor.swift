@@ -20,6 +20,9 @@ package struct ReplicaReport: Sendable {
   package var frozenFor = Duration.zero
   /// Why the standby's node lacks an image of the group's services. The text may quote a registry.
   package var imageProblem = ""
+  /// See `ReplicaStatus.walProblem`.
+  var walProblem = ""
+  package var walDetail = ""
 }
 
 /// Keeps the nodes' replication reports in the leader's memory, so that replication causes no Raft writes.
@@ -54,8 +57,10 @@ package final class ReplicaMonitor: Sendable {
     return entries.mapValues { entry in
       var report = entry.report
       guard var replica = report.replica else { return report }
+      let reported = replica.age
       replica.age += entry.asked?.elapsed ?? .zero
       replica.age = replica.age(now: now)
+      replica.walAge = replica.walAge.map { $0 + (replica.age - reported) }
       report.replica = replica
       return report
     }
@@ -92,6 +97,8 @@ package final class ReplicaMonitor: Sendable {
           entry.report.replica = status?.replica
           entry.report.hasAnswered = true
           entry.report.isStandbyUnwritable = status?.unwritableDataIDs.isEmpty == false
+          entry.report.walProblem = status?.walProblem ?? ""
+          entry.report.walDetail = status?.walDetail ?? ""
           entry.asked = asked
         }
         entries[id] = entry

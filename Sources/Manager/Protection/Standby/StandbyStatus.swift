@@ -23,6 +23,8 @@ package struct StandbyStatus {
   package private(set) var cause = ""
   /// Why the configured failover would not work now, or nil if it would.
   package private(set) var failoverObstacle: String?
+  /// Why the database's log does not stream, and the cure. Nil also while the plain standby has a fault of its own.
+  package private(set) var walProblem: String?
 
   package static func all(
     in view: StoreView, reports: [StandbyGroupID: ReplicaReport], now: Timestamp
@@ -42,6 +44,16 @@ package struct StandbyStatus {
     }
     judge(in: view, now: now)
     failoverObstacle = obstacle(in: view, now: now)
+    walProblem = obstacleToWAL(in: view)
+  }
+
+  private func obstacleToWAL(in view: StoreView) -> String? {
+    guard group.policy.streamsWAL, state == .ok, let report else { return nil }
+    let nodes = [group.primary, group.standbyNode].compactMap(\.self)
+    if let older = nodes.first(where: { view.featureLevel(of: $0) < .survival }) {
+      return "node \(older) has a version of Warren without it; upgrade that node"
+    }
+    return report.walProblem.isEmpty ? nil : report.walProblem
   }
 
   /// The age at which a standby copy is reported as too old. It allows for one slow or failed sync.
@@ -124,11 +136,14 @@ package struct StandbyStatus {
     message.policy = group.policy.wire
     message.volumes = view.volumes(of: group).map(\.name).sorted()
     message.failoverObstacle = joined(failoverObstacle, report?.imageProblem)
+    message.walProblem = [walProblem, walProblem == nil ? nil : report?.walDetail].compactMap(\.self)
+      .filter { !$0.isEmpty }.joined(separator: "; ")
     if let failover = group.lastFailover { message.lastFailover = failover.wire }
     if let report { message.verification = report.verification.wire }
     guard let replica else { return message }
     message.sizeBytes = replica.sizeBytes
     message.age = replica.age.wire
+    if let lag = replica.walAge { message.walLag = lag.wire }
     message.autoReady =
       group.policy.failover == .auto && failoverObstacle == nil && view.isReady(group.standbyNode) && replica.isFenced
       && replica.generation == group.generation && replica.age <= group.policy.maxLoss

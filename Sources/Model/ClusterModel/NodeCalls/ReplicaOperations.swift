@@ -7,6 +7,11 @@ package protocol ReplicaOperations: Sendable {
   /// - Throws: `unavailable` if the standby's node does not answer, and `unimplemented` if either node lacks rsync.
   func syncReplica(_ sync: ReplicaSync, report: @escaping FetchReport) async throws
 
+  /// Called on the standby's node before a promotion. Recovers the copy of a database with the log that continues it.
+  /// - Returns: a status whose `replica` has the age of the recovered database. If the recovery failed, that is nil,
+  ///   `walProblem` says why, and the plain copy remains.
+  func replayWAL(ofGroup group: String) async throws -> ReplicaStatus
+
   /// Called on the standby's node. Turns the standby copy into volume directories. The call is idempotent while the
   /// standby plan exists.
   /// - Returns: the copy that was promoted.

@@ -17,6 +17,9 @@ package struct Replica: Hashable, Sendable {
   package var age = Duration.zero
   /// Whether `age` is based on the node's wall clock, because the node has rebooted since `confirmedAt`.
   package var isAgeEstimated = false
+  /// Like `age`, for the streamed log that continues the copy; nil if there is none. If the group holds only the
+  /// database, `age` and `confirmedAt` count from the log too.
+  package var walAge: Duration?
 
   package init(epoch: UInt64, generation: UInt64) {
     self.epoch = epoch

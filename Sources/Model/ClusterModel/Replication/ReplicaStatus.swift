@@ -25,6 +25,10 @@ package struct ReplicaStatus: Hashable, Sendable {
   package var verification = ReplicaVerification()
   /// Reported by either node: the ids of the data directories on a file system that is read-only or has shut down.
   package var unwritableDataIDs: Set<String> = []
+  /// Reported by the standby's node: why the database's log does not stream, and the cure. Quotes no other program.
+  package var walProblem = ""
+  /// What PostgreSQL's programs have said about `walProblem`.
+  package var walDetail = ""
 
   package init(group: String) { self.group = group }
 }

@@ -11,7 +11,7 @@ extension ServiceSpec {
     if !http.isEmpty || usesGRPC || https.contains(where: { !$0.host.contains(".") }) { .verification }
     if imageUpdates != nil { .resilience }
     if !uncopiedTargets.isEmpty { .independence }
-    if defaultStandby != nil || isDisposable { .survival }
+    if defaultStandby != nil || isDisposable || asksForWAL { .survival }
   }
 }
 

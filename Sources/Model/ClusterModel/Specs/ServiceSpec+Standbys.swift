@@ -5,6 +5,17 @@ extension ServiceSpec {
   /// Whether the service asks for a standby of any of its data.
   package var asksForStandby: Bool { !standbys.isEmpty || defaultStandby != nil }
 
+  package var asksForWAL: Bool { standbys.values.contains(where: \.streamsWAL) || defaultStandby?.streamsWAL == true }
+
+  /// Whether the image's name, the environment or a mount shows that the service is a PostgreSQL server.
+  package var looksLikePostgres: Bool {
+    let container = task.container
+    let name = container.image.lowercased()
+    let isNamed = ["postgres", "postgis", "timescale", "pgvect"].contains { name.contains($0) }
+    return isNamed && !name.contains("backup") || container.env.contains { $0.hasPrefix("PGDATA=") }
+      || container.mounts.contains { !$0.readOnly && $0.target.hasPrefix("/var/lib/postgresql") }
+  }
+
   /// The default policy, if it applies to the data at `target`: that data has no policy of its own, does not decline,
   /// and is not disposable.
   package func defaultStandby(at target: String) -> StandbyPolicy? {

@@ -14,11 +14,19 @@ package struct StandbyPolicy: Hashable, Sendable {
   package var maxFreeze = Duration.seconds(5)
   /// The bandwidth limit in bytes per second; nil for no limit.
   package var bandwidth: Int64?
+  /// Whether PostgreSQL's write-ahead log streams to the standby's node between copies. See docs/design/wal.md.
+  package var streamsWAL = false
+  /// Whether `interval` was chosen, and so also holds while the log streams. Set only with `streamsWAL`.
+  package var keepsInterval = false
 
   package init() {}
 
   /// The warning that is shown wherever a standby is offered.
   package static let lossWarning = "after a failover, writes since the last copy are lost"
+  /// Replaces `lossWarning` for a standby with `streamsWAL`.
+  package static let walLossWarning = "after a failover, the commits that the stream had not delivered are lost"
+  /// The time between two copies while a log streams, unless `keepsInterval` is set.
+  package static let intervalWithWAL = Duration.seconds(600)
   /// The cost that is named wherever `auto` is recommended.
   package static let leaseCost = "the service stops while no lease can be had"
   package static let roomNote = "each of its two nodes needs room for twice the data, or once on XFS or btrfs"
@@ -37,7 +45,15 @@ package struct StandbyPolicy: Hashable, Sendable {
     if let node, !(1...253).contains(node.rawValue.utf8.count) {
       throw WarrenError(.invalidArgument, "the standby's node is not a node's name; see 'warren node list'")
     }
-    guard failover == .auto, maxLoss <= interval else { return }
+    guard failover == .auto else { return }
+    if streamsWAL {
+      guard maxLoss < .seconds(30) else { return }
+      throw WarrenError(
+        .invalidArgument,
+        "the maximum loss includes the time that it takes to notice a node's failure, so this standby would not "
+          + "fail over; give at least 30s")
+    }
+    guard maxLoss <= interval else { return }
     throw WarrenError(
       .invalidArgument,
       "a standby that is copied every \(DurationText.format(interval)) gets older than its maximum loss of "

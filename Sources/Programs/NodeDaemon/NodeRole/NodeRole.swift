@@ -38,6 +38,7 @@ struct RoleParts {
   /// Returns the cluster's conditions. Nil on a worker.
   var conditions: (@Sendable () -> [Condition])?
   var standbyAges: @Sendable () -> [String: Duration?] = { [:] }
+  var walLags: @Sendable () -> [String: Duration?] = { [:] }
   var certificateExpiries: (@Sendable () -> [String: Timestamp])?
   /// Nil when the node has no usable certificate.
   var renewal: CertificateRenewal?

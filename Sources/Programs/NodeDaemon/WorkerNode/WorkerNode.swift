@@ -126,8 +126,11 @@ struct WorkerNode: Service {
       askLeader: { try await session.askForLeases(nodeID, $0) },
       askPeer: { try await peers.request($0, to: $1, in: $2) })
     diskProbe = DiskProbe(dataDirectory: data)
+    let databases = ReplicationReconciler.Databases(
+      copies: copies, runtime: runtime, runDirectory: network.configuration.runPath("wal"),
+      holdsLease: { await leases.holdsLease($0) })
     let replication = ReplicationReconciler(
-      volumes: volumes, source: copies, peers: peers, probe: diskProbe, logger: logger,
+      volumes: volumes, source: copies, peers: peers, probe: diskProbe, databases: databases, logger: logger,
       giveBack: { try await leases.giveBack($0) }, isFenced: { await leases.isFenced($0) })
     address = AddressReconciler(host: Keepalived(network: network.configuration), logger: logger)
     let challenges = ChallengeResponder(

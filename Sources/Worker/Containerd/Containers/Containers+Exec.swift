@@ -59,6 +59,11 @@ extension Containers {
     }
   }
 
+  /// The environment with which the container's first process was started, as `KEY=VALUE`.
+  package func environment(of id: String) async throws -> [String] {
+    try await execProcess(id, ExecCommand(arguments: [])).env
+  }
+
   /// The spec of the container's first process, overridden by the command's settings.
   private func execProcess(_ id: String, _ command: ExecCommand) async throws -> RuntimeSpec.Process {
     let container = try await record(id)

@@ -27,9 +27,12 @@ extension Containers {
     }
   }
 
+  /// The pids of the container's processes, from its cgroups. Blocks.
+  package func pids(in id: String) -> Set<Int32> { ContainerCgroups(namespace: client.namespace).members(of: id) }
+
   /// Sends SIGSTOP to the container's processes. This bypasses containerd, to take effect at once.
   package func suspend(_ id: String) {
-    for pid in ContainerCgroups(namespace: client.namespace).members(of: id) { Glibc.kill(pid, SIGSTOP) }
+    for pid in pids(in: id) { Glibc.kill(pid, SIGSTOP) }
   }
 }
 

@@ -4,6 +4,8 @@ package import ClusterModel
 package struct ContainerRecipe: Sendable {
   package enum Network: Hashable, Sendable {
     case host
+    /// A new network namespace, which has only a loopback interface.
+    case isolated
     /// The network namespace at this path, which must exist when the container is created.
     case namespace(path: String)
   }

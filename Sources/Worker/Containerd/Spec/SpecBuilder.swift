@@ -94,6 +94,7 @@ struct SpecBuilder {
     var result = [RuntimeSpec.Namespace(.pid), .init(.ipc), .init(.uts), .init(.mount)]
     result.removeAll { $0.type == .pid && options.sharesHostPID || $0.type == .ipc && options.sharesHostIPC }
     if case .namespace(let path) = recipe.network { result.append(.init(.network, path: path)) }
+    if recipe.network == .isolated { result.append(.init(.network)) }
     if facts.cgroupV2 { result.append(.init(.cgroup)) }
     return result
   }

@@ -11,6 +11,7 @@ import SystemPackage
 ///     GROUP.replica/spare/ID/data
 ///     GROUP.replica/checked           a `SentIndex` of the entries that were found equal in both trees
 ///     GROUP.replica/ID.json           the volume's `sent.json`
+///     GROUP.replica/wal/ID            a `ReceivedWAL`
 ///
 /// A tree (`incoming` or `spare`) is removed from the manifest before any write, and added back once synced to disk.
 package struct ReplicaDirectory: Sendable {
@@ -20,7 +21,10 @@ package struct ReplicaDirectory: Sendable {
   let room: StandbyRoom
   /// Digests and other notes on large files. The caller keeps them from one transfer to the next.
   package var notes = TransferNotes()
+  /// Returns the log that is being received, whose latest marks are only in memory.
+  package var findLiveWAL: @Sendable () -> ReceivedWAL? = { nil }
 
+  var liveWAL: ReceivedWAL? { findLiveWAL() }
   var manifestFile: String { "\(path)/manifest.json" }
 
   /// The stored manifest, corrected so that a tree that lacks the data of any volume or path is not listed as complete.
@@ -36,7 +40,14 @@ package struct ReplicaDirectory: Sendable {
   }
 
   /// The replica's description; nil if it has no whole copy.
-  package func replica(at now: NodeTime) -> Replica? { manifest.copy?.replica(at: now) }
+  package func replica(at now: NodeTime) -> Replica? {
+    guard var copy = manifest.copy else { return nil }
+    guard let time = walTime(of: copy) else { return copy.replica(at: now) }
+    if copy.wal?.server.directory.isAlone == true { copy.confirmedAt = time }
+    var replica = copy.replica(at: now)
+    replica.walAge = now.elapsed(since: time)
+    return replica
+  }
 
   /// Gets ready for a transfer.
   /// - Parameter keepsCopy: whether to copy the current data to the spare tree first. Otherwise the transfer overwrites
@@ -118,7 +129,10 @@ package struct ReplicaDirectory: Sendable {
   /// - Parameter contents: the description of the new copy. Pass nil if the received files are not a consistent
   ///   snapshot; the previous copy then remains the replica.
   /// - Parameter moment: the earliest time at which that snapshot can have been taken.
-  package func commit(_ contents: ReplicaContents?, token: UInt64, moment: NodeTime) async throws {
+  /// - Parameter wal: the log that continues the snapshot.
+  package func commit(
+    _ contents: ReplicaContents?, token: UInt64, moment: NodeTime, wal: ReceivedWAL.Continuation? = nil
+  ) async throws {
     var manifest = manifest
     let old = manifest.copy
     let isUnchanged = old?.trees.contains(.incoming) == true
@@ -129,7 +143,7 @@ package struct ReplicaDirectory: Sendable {
       let isSame = isUnchanged && manifest.replaced == nil && old?.contents.idsWithData == contents.idsWithData
       manifest.copy = ReplicaManifest.Copy(
         contents: contents, trees: isSame ? old?.trees ?? [] : [.incoming],
-        files: contents.idsWithData.filter { type(of: $0, in: .incoming) == S_IFREG }, confirmedAt: moment)
+        files: contents.idsWithData.filter { type(of: $0, in: .incoming) == S_IFREG }, confirmedAt: moment, wal: wal)
     }
     try Self.makeDirectory(path)
     if !isUnchanged { try await VolumeDirectories.syncFileSystem(of: path) }
@@ -138,6 +152,7 @@ package struct ReplicaDirectory: Sendable {
     // Discard the notes if `contents` is nil, because the files may have failed verification.
     if contents == nil { notes.discard() } else { notes.commit() }
     try await trashReplaced()
+    try await trimWAL()
   }
 
   private func check(_ contents: ReplicaContents, replacing old: ReplicaContents?) throws {
@@ -154,19 +169,25 @@ package struct ReplicaDirectory: Sendable {
   }
 
   private func makeSpare(of contents: ReplicaContents) async throws {
-    try await prune(.spare, keeping: contents.idsWithData)
-    var originals: [String: OriginalData] = [:]
-    for (id, member) in contents.members where member.sizeBytes != nil {
-      let data = "\(try directory(of: id, in: .incoming))/data"
-      originals[try directory(of: id, in: .spare)] = OriginalData(ownPath: data, name: member.name)
-    }
     do {
-      try await copies.mirror(originals, patches: notes.patches)
+      try await mirror(contents, from: .incoming, to: .spare)
     } catch let error as WarrenError where error.code == .resourceExhausted {
       try await prune(.spare, keeping: [])
       throw WarrenError(
         error.code, "\(error.message); a standby takes twice the size of its data without reflinks; free some space")
     }
+  }
+
+  func mirror(_ contents: ReplicaContents, from source: ReplicaManifest.Tree, to target: ReplicaManifest.Tree)
+    async throws
+  {
+    try await prune(target, keeping: contents.idsWithData)
+    var originals: [String: OriginalData] = [:]
+    for (id, member) in contents.members where member.sizeBytes != nil {
+      let data = "\(try directory(of: id, in: source))/data"
+      originals[try directory(of: id, in: target)] = OriginalData(ownPath: data, name: member.name)
+    }
+    try await copies.mirror(originals, patches: notes.patches)
   }
 
   func prune(_ tree: ReplicaManifest.Tree, keeping ids: Set<String>) async throws {

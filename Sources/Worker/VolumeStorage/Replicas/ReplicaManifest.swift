@@ -18,6 +18,8 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
     /// The data ids of those group members that are regular files rather than directories.
     var files: Set<String>
     var confirmedAt: NodeTime
+    /// The streamed log of a database that continues this copy.
+    var wal: ReceivedWAL.Continuation?
 
     func replica(at now: NodeTime) -> Replica {
       var replica = Replica(epoch: contents.epoch, generation: contents.generation)

@@ -135,6 +135,11 @@ package actor LeaseReconciler: NodeReconciler {
     return false
   }
 
+  /// Whether this node may run the containers that write to the plan's data.
+  package func holdsLease(_ plan: StandbyPlan) -> Bool {
+    table.leases[plan.id]?.holder.mayStart(now: stopwatch.elapsed) == true
+  }
+
   private func isFencedNow(_ plan: StandbyPlan) async -> Bool {
     let durable = await journal.leaseTerms(ofGroup: plan.id)
     guard isRestored, let lease = table.leases[plan.id], lease.plan.generation == plan.generation else { return false }

@@ -16,6 +16,10 @@ struct PeerHandshake: Sendable {
     case replication
     /// The data stream of one rsync run.
     case files
+    /// The control messages of one stream of a database's log.
+    case wal
+    /// One connection of that stream to the database.
+    case database
   }
 
   private static let nonceBytes = 32

@@ -17,6 +17,12 @@ actor ReplicaFeeder {
     /// The size of the data at the last copy; nil until this daemon has made one.
     var sizeBytes: Int64?
     var hasLocalCopy = false
+    /// The state of the stream of the database's log; nil without one.
+    var stream: WALStreamState?
+    var holdsOnlyDatabase = false
+
+    var mayCopyRarely: Bool { stream == .current && holdsOnlyDatabase && !plan.policy.keepsInterval }
+    var due: Duration { schedule.due(during: stream, mayWait: mayCopyRarely) }
   }
 
   /// How long a sync request is retried. The standby plan may not have reached both nodes, or their tunnel is not up.
@@ -78,11 +84,16 @@ actor ReplicaFeeder {
     source.keepStandbyCopies(of: Set(plans.values.filter { !$0.isTemporary }.flatMap(\.dataIDs)))
   }
 
+  func note(_ stream: WALStreamState?, from server: PostgresServer, of group: String) {
+    groups[group]?.stream = stream
+    groups[group]?.holdsOnlyDatabase = server.directory.isAlone
+  }
+
   /// Sends the most overdue copy, if any is due.
   func sendDueCopy() async {
     let waiting = scheduled.filter { !jobs.isBusy($0.plan.id) }
-    guard let group = waiting.min(by: { $0.schedule.due < $1.schedule.due }),
-      group.schedule.due <= NodeTime.now.uptime
+    guard let group = waiting.min(by: { $0.due < $1.due }),
+      group.due <= NodeTime.now.uptime
     else { return }
     let plan = group.plan
     groups[plan.id]?.verification.beginPassIfDue(now: .now)
@@ -186,7 +197,8 @@ actor ReplicaFeeder {
   /// The next slice of unchanged files to verify. Nil if no verification is due, or the data's size is not known yet.
   private func slice(of plan: StandbyPlan, bytes: Int64) -> Range<Double>? {
     guard let group = groups[plan.id], let size = group.sizeBytes else { return nil }
-    return group.verification.slice(ofAbout: bytes, of: size, every: plan.policy.interval)
+    let interval = group.mayCopyRarely ? StandbyPolicy.intervalWithWAL : plan.policy.interval
+    return group.verification.slice(ofAbout: bytes, of: size, every: interval)
   }
 
   private func perform(_ request: ReplicaSync, _ report: @escaping FetchReport) async throws {

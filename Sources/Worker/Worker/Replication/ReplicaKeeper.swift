@@ -7,6 +7,7 @@ import VolumeStorage
 actor ReplicaKeeper {
   private let store: ReplicaStore
   private let probe: DiskProbe?
+  private let streams: WALStreams?
   private let logger: Logger
   private let jobs = GroupJobs()
   /// The plans in which this node is the current or the former standby.
@@ -16,7 +17,8 @@ actor ReplicaKeeper {
   /// The groups whose replica is on a file system that no longer accepts writes.
   private var unwritable: Set<String> = []
 
-  init(store: ReplicaStore, probe: DiskProbe?, logger: Logger) {
+  init(store: ReplicaStore, probe: DiskProbe?, streams: WALStreams?, logger: Logger) {
+    self.streams = streams
     self.probe = probe
     self.store = store
     self.logger = logger
@@ -30,18 +32,24 @@ actor ReplicaKeeper {
     self.plans = plans
   }
 
-  func statuses() -> [ReplicaStatus] {
-    plans.map { id, plan in
+  func statuses() async -> [ReplicaStatus] {
+    var statuses: [ReplicaStatus] = []
+    for (id, plan) in plans {
       var status = ReplicaStatus(group: id)
       if unwritable.contains(id) || probe?.isOwnDiskSuspect == true { status.unwritableDataIDs = plan.dataIDs }
-      status.replica = try? store.directory(of: id).replica(at: .now)
+      status.replica = try? directory(of: id).replica(at: .now)
       // Such a replica only records that the primary has confirmed its fence. The data itself is never behind.
       if plan.volumes.needNoCopy {
         status.replica?.age = .zero
         status.replica?.isAgeEstimated = false
       }
-      return status
+      if let problem = await streams?.problem(of: id, status.replica) {
+        status.walProblem = problem.text
+        status.walDetail = problem.detail
+      }
+      statuses.append(status)
     }
+    return statuses
   }
 
   func checkDisks() async {
@@ -50,7 +58,32 @@ actor ReplicaKeeper {
     unwritable = found
   }
 
+  /// See `ReplicaOperations.replayWAL`. The log is kept for another attempt if the replay was only interrupted.
+  func replayWAL(of group: String) async throws -> ReplicaStatus {
+    guard let streams, plans[group]?.isPromoting == true else {
+      throw WarrenError(.unavailable, "the standby's node does not know of the failover yet; try again")
+    }
+    await streams.stop(group)
+    return try await jobs.run(group, isPreemptible: false) { [store, logger] in
+      let directory = try store.directory(of: group)
+      let start = NodeTime.now.uptime
+      var status = ReplicaStatus(group: group)
+      do {
+        status.replica = try await directory.replayWAL { try await streams.recovery.run($0, on: $1) }
+        logger.notice("wal.replayed", metadata: ["group": "\(group)", "took": "\(NodeTime.now.uptime - start)"])
+      } catch  where !Task.isCancelled && (error as? WarrenError)?.code != .unavailable {
+        let problem = error as? WALProblem ?? WALProblem(text: store.explain(error).message)
+        status.walProblem = problem.text
+        status.walDetail = problem.detail
+        logger.error("wal.not-replayed", metadata: ["group": "\(group)", "error": "\(problem.text) \(problem.detail)"])
+        try await directory.dropWAL()
+      }
+      return status
+    }
+  }
+
   func promote(_ promotion: ReplicaPromotion) async throws -> Replica {
+    await streams?.stop(promotion.group)
     // A volume that was never copied may be promoted empty only in a failover without the primary, because then the
     // user has already accepted the data loss.
     let allowsEmpty = plans[promotion.group]?.isPromoting == true
@@ -78,7 +111,12 @@ actor ReplicaKeeper {
       guard let directory = try? store.directory(of: id), let size = directory.doubledBytes,
         store.isShort(withCopyOf: size, extraBytes: extraBytes)
       else { continue }
-      try? await jobs.run(id, isPreemptible: false) { try await directory.removeSecondTree() }
+      await streams?.stop(id)
+      try? await jobs.run(id, isPreemptible: false) {
+        // A replay needs the second tree.
+        try await directory.dropWAL()
+        try await directory.removeSecondTree()
+      }
       logger.warning("replica.second-tree-removed", metadata: ["group": "\(id)"])
     }
   }
@@ -104,6 +142,7 @@ actor ReplicaKeeper {
 
   private func retire(_ group: String) async throws {
     guard plans[group] == nil else { return }
+    await streams?.stop(group)
     try await store.directory(of: group).retire(now: .now)
     logger.info("replica.retired", metadata: ["group": "\(group)"])
   }
@@ -115,11 +154,26 @@ actor ReplicaKeeper {
     let (arrivals, sink) = AsyncStream.makeStream(of: PeerConnection.self, bufferingPolicy: .bufferingNewest(4))
     connections[group] = sink
     defer { connections[group] = nil }
-    var directory = try store.directory(of: group)
+    var directory = try directory(of: group)
     // Take the notes out, and store them again only on success. After a failed transfer they may not match the files.
     directory.notes = notes.removeValue(forKey: group) ?? TransferNotes()
     try await ReplicaReceiver(plan: plan, directory: directory, link: link, connections: arrivals).run()
     if plans[group]?.continues(plan) == true { notes[group] = directory.notes }
+    if directory.continuesLiveWAL { try await prepareReplay(in: directory, of: plan) }
+  }
+
+  /// Makes the second tree now, which the next transfer would otherwise make, so that a failover need not wait for it.
+  private func prepareReplay(in directory: ReplicaDirectory, of plan: StandbyPlan) async throws {
+    do {
+      _ = try await directory.begin(epoch: plan.epoch, keepsCopy: true, now: .now)
+    } catch let error as WarrenError where error.code == .resourceExhausted {
+      await streams?.stop(plan.id)
+      try await directory.dropWAL()
+    }
+  }
+
+  private func directory(of group: String) throws -> ReplicaDirectory {
+    try streams?.directory(of: group) ?? store.directory(of: group)
   }
 
   private func plan(of group: String, admitting begin: ReplicationMessage, from sender: NodeID) throws -> StandbyPlan {

@@ -19,9 +19,14 @@ struct ReplicaReceiver: Sendable {
     // appears newer than it is, whatever the primary's clock says.
     let moment = NodeTime.now
     let hasSpare = directory.hasSpare
+    let walStart = directory.walStart
     try await link.send(.ready(token: token, checks: true))
+    // The primary sends its next message after it has taken its copy.
+    var takenBy: NodeTime?
     while true {
-      switch try await link.receive() {
+      let message = try await link.receive()
+      takenBy = takenBy ?? .now
+      switch message {
       case .volume(let id, let sizeBytes): try await receive(try member(id), sizeBytes: sizeBytes)
       case .check(let id, let request, let isUnchanged):
         let list = try await directory.digests(
@@ -31,7 +36,8 @@ struct ReplicaReceiver: Sendable {
       case .syncBase(let id, let base): try await directory.setSyncBase(base, of: try member(id).dataID)
       case .commit(let sizes, let identities, let isFenced, let token):
         let contents = sizes.map { self.contents($0, identities, isFenced: isFenced) }
-        return try await directory.commit(contents, token: token, moment: moment)
+        let wal = try await walStart?.continuation(ofCopyBefore: takenBy ?? .now)
+        return try await directory.commit(contents, token: token, moment: moment, wal: wal)
       default: throw ReplicationMessage.unexpected
       }
       try await link.send(.done)

@@ -26,6 +26,14 @@ enum ReplicationMessage: Codable, Sendable {
   /// are not from one point in time.
   case commit(sizes: [String: Int64]?, identities: [String: String], isFenced: Bool, token: UInt64)
   case done
+  /// On a connection of its own, the standby's node asks for a stream of the database's log. The answer is `server`
+  /// or `noStream`. It then repeats `stream`, which is answered with `done` or `noStream`.
+  case beginStream(epoch: UInt64)
+  /// `ticket` must be the first frame on each connection to the database.
+  case server(PostgresServer, ticket: String)
+  case stream(WALStreamState)
+  /// `problem` is empty if no container writes to the data.
+  case noStream(problem: String)
   /// Sent by the receiver in place of any answer.
   case failed(code: String, message: String)
 

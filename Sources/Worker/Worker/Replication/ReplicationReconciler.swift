@@ -8,10 +8,29 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   private static let tick = Duration.milliseconds(500)
   private static let diskCheckInterval = Duration.seconds(2)
 
+  /// What a node needs to stream the logs of databases.
+  package struct Databases: Sendable {
+    fileprivate var source: WALSource
+    fileprivate var containers: PostgresContainers
+
+    /// - Parameters:
+    ///   - runDirectory: a directory under /run that nothing else uses.
+    ///   - holdsLease: whether this node may run the containers that write to a plan's data.
+    package init(
+      copies: DataCopier, runtime: ContainerdRuntime, runDirectory: String,
+      holdsLease: @escaping @Sendable (StandbyPlan) async -> Bool
+    ) {
+      source = WALSource(copies: copies, holdsLease: holdsLease)
+      containers = PostgresContainers(runtime: runtime, directory: runDirectory)
+    }
+  }
+
   private let node: NodeID
   private let store: ReplicaStore
   private let feeder: ReplicaFeeder
   private let keeper: ReplicaKeeper
+  private let walSource: WALSource?
+  private let walStreams: WALStreams?
   private let giveBack: @Sendable (StandbyPlan) async throws -> Void
   private let wakeUps = ChangeSignal()
   private let cleanUps = ChangeSignal()
@@ -25,21 +44,30 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   ///   - giveBack: gives a plan's lease back, after its final copy.
   ///   - isFenced: whether the containers that write to a plan's data are fenced; see `LeaseReconciler`.
   package init(
-    volumes: VolumeReconciler, source: any ReplicaSource, peers: PeerChannel, probe: DiskProbe? = nil, logger: Logger,
+    volumes: VolumeReconciler, source: any ReplicaSource, peers: PeerChannel, probe: DiskProbe? = nil,
+    databases: Databases? = nil, logger: Logger,
     giveBack: @escaping @Sendable (StandbyPlan) async throws -> Void = { _ in },
     isFenced: @escaping @Sendable (StandbyPlan) async -> Bool
   ) {
     let store = ReplicaStore(directories: volumes.mounter.directories, copies: volumes.copies)
-    let keeper = ReplicaKeeper(store: store, probe: probe, logger: logger)
-    feeder = ReplicaFeeder(source: source, store: store, logger: logger) {
+    walSource = databases?.source
+    walStreams = databases.map { WALStreams(store: store, peers: peers, containers: $0.containers, logger: logger) }
+    let keeper = ReplicaKeeper(store: store, probe: probe, streams: walStreams, logger: logger)
+    let feeder = ReplicaFeeder(source: source, store: store, logger: logger) {
       ReplicaSender(plan: $0, peers: peers, source: source, store: store, isFenced: isFenced, report: $1)
     }
     node = peers.node
     self.store = store
     self.keeper = keeper
+    self.feeder = feeder
     self.giveBack = giveBack
     peers.serve(.replication) { try await keeper.serve($0, from: $1, $2) }
     peers.serve(.files) { group, _, connection in await keeper.accept(connection, for: group) }
+    guard let source = databases?.source else { return }
+    peers.serve(.wal) { group, node, connection in
+      try await source.serve(group, from: node, connection) { await feeder.note($0, from: $1, of: group) }
+    }
+    peers.serve(.database) { _, node, connection in try await source.relay(connection, from: node) }
   }
 
   package func take(_ state: Assignment) async {
@@ -47,6 +75,8 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     state.apply(\.standbys, to: &plans) { $0 }
     await keeper.follow(plans.filter { [$0.value.standbyNode, $0.value.group.formerStandby].contains(node) })
     await feeder.follow(plans.filter { $0.value.primary == node })
+    await walSource?.follow(plans.filter { $0.value.primary == node })
+    await walStreams?.follow(plans.filter { $0.value.standbyNode == node })
     if state.isComplete { hasAllPlans = true }
     wakeUps.send()
     cleanUps.send()
@@ -59,9 +89,15 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
         while !plans.isEmpty, (try? await ContinuousClock().tick(every: Self.tick)) != nil {
           group.addTask { await self.feeder.sendDueCopy() }
           group.addTask { await self.watchDisks() }
+          await walStreams?.startDue()
         }
       }
     }
+    await walStreams?.stopAll()
+  }
+
+  package func transition(_ container: TaskContainer, to stage: ContainerStage) async {
+    if stage == .stopping { await walSource?.expectStop(of: container.id) }
   }
 
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async { cleanUps.send() }
@@ -82,6 +118,10 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
 
   package func syncReplica(_ sync: ReplicaSync, report: @escaping FetchReport) async throws {
     do { try await feeder.sync(sync, report: report) } catch { throw store.explainCopy(error) }
+  }
+
+  package func replayWAL(ofGroup group: String) async throws -> ReplicaStatus {
+    do { return try await keeper.replayWAL(of: group) } catch { throw store.explain(error) }
   }
 
   package func promoteReplica(_ promotion: ReplicaPromotion) async throws -> Replica {

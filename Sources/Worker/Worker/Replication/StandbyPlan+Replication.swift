@@ -21,6 +21,11 @@ extension StandbyPlan {
     policy != old.policy || volumes.map(\.hasData) != old.volumes.map(\.hasData)
   }
 
+  var streamsWAL: Bool { policy.streamsWAL && !isTemporary && !volumes.needNoCopy }
+
+  /// Whether a stream of the database's log that began under the `old` plan may continue under this plan.
+  func continuesStream(of old: StandbyPlan) -> Bool { streamsWAL && replicaName == old.replicaName }
+
   /// Whether a transfer that began under the `old` plan may continue under this plan.
   func continues(_ old: StandbyPlan) -> Bool {
     epoch == old.epoch && generation == old.generation && dataIDs == old.dataIDs && isPromoting == old.isPromoting

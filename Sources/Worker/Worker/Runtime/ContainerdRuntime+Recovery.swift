@@ -43,7 +43,9 @@ extension ContainerdRuntime {
     }
   }
 
-  private func ours() async throws -> [ContainerInfo] { try await containerStore.list().filter(isOurs) }
+  private func ours() async throws -> [ContainerInfo] {
+    try await containerStore.list().filter { isOurs($0) && !isTool($0.id) }
+  }
 
   private func isOurs(_ info: ContainerInfo) -> Bool { isOurs(labels: info.labels) }
 
@@ -66,7 +68,7 @@ extension ContainerdRuntime {
     let keptFiles = try await containerStore.keptFiles()
     let kept = await wanted()
     try await images.removeLeftovers()
-    for container in found where isOurs(container) && !kept.containers.contains(container.id) {
+    for container in found where isOurs(container) && !kept.containers.contains(container.id) && !isTool(container.id) {
       await removeOrphan(container.id)
     }
     // Also remove containers that this machine created under an earlier node id, recognized by their logs in this data
@@ -80,7 +82,7 @@ extension ContainerdRuntime {
     }
     // Remove only cgroups that have no container. Other programs' containers are in `found` too, and keep theirs.
     for id in grouped.subtracting(found.map(\.id)).subtracting(kept.containers)
-    where containerStore.removeEmptyCgroups(id) {
+    where !isTool(id) && containerStore.removeEmptyCgroups(id) {
       logger.info("container.removed-cgroup", metadata: ["container": "\(id)"])
     }
     let wantedFiles = Set(kept.tasks.union(kept.inherited).map(Self.keptFiles))

@@ -43,6 +43,8 @@ package struct ContainerdRuntime: ContainerRuntime {
   /// The directories that images are known to lack, as `DIGEST PATH`. Looking for one costs a snapshot, and is repeated
   /// at each start while its volume is empty.
   let missingDirectories = NIOLockedValueBox<Set<String>>([])
+  /// The ids of the `ToolContainer`s that are in use.
+  let tools = NIOLockedValueBox<Set<String>>([])
   /// Limits how many health check commands start at once. Each start runs runc, and hundreds of them would starve
   /// containerd.
   let checkStarts = Gate(limit: 4)

@@ -9,6 +9,8 @@ extension RandomModel {
     value.maxLoss = duration()
     value.maxFreeze = duration()
     value.bandwidth = pick([nil, 1 << 20])
+    value.streamsWAL = bool()
+    value.keepsInterval = value.streamsWAL && bool()
     return value
   }
 

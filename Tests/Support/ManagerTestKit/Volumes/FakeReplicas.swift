@@ -10,6 +10,8 @@ struct FakeReplicas: ReplicaOperations {
     /// The copied contents, by their data id on the primary.
     var contents: [String: String]
     var promotion: ReplicaPromotion?
+    /// The age of the copy if the replay of its log fails; nil if the replay succeeds.
+    var ageWithoutWAL: Duration?
   }
 
   let node: NodeID
@@ -34,6 +36,21 @@ struct FakeReplicas: ReplicaOperations {
       replica.dataIDs = Set(group.members.values)
       let contents = state.directories[node, default: [:]].mapValues(\.content)
       state.replicas[sync.group] = Stored(replica: replica, contents: contents)
+    }
+  }
+
+  func replayWAL(ofGroup group: String) async throws -> ReplicaStatus {
+    try await disks.begin("replay", on: node)
+    return disks.state.withLockedValue { state in
+      var status = ReplicaStatus(group: group)
+      state.replicas[group]?.replica.walAge = nil
+      if let age = state.replicas[group]?.ageWithoutWAL {
+        state.replicas[group]?.replica.age = age
+        status.walProblem = "the recovery failed"
+      } else {
+        status.replica = state.replicas[group]?.replica
+      }
+      return status
     }
   }
 
