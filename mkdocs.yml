@@ -103,6 +103,7 @@ nav:
       - design/copies.md
       - design/backup-repair.md
       - design/failover.md
+      - design/wal.md
       - design/shared-storage.md
       - design/forecast.md
       - design/security.md
