@@ -53,7 +53,7 @@ extension Warren_V1_StandbyStatus {
     let maxLoss = DurationText.format(Duration(wire: policy.maxLoss))
     let mode = policy.failover == .auto ? "auto, if the standby is younger than \(maxLoss)" : "manual"
     let limit = policy.bandwidth > 0 ? ", at up to \(ByteCount.text(policy.bandwidth))/s" : ""
-    let streams = hasWalLag && walProblem.isEmpty
+    let streams = policy.wal && state == "ok" && hasWalLag && walProblem.isEmpty
     let isRare = streams && walLag == age && !policy.keepsInterval
     let interval = isRare ? StandbyPolicy.intervalWithWAL : Duration(wire: policy.interval)
     var lines = [

@@ -115,7 +115,8 @@ package struct FailoverPlan: Sendable {
     {
       return current
     }
-    throw refusal("its standby is not the one that was confirmed; run 'warren volume failover' again")
+    let age = current.dataTime.map { ": it has the data as of \($0.inWholeSeconds)" } ?? ""
+    throw refusal("its standby is not the one that was confirmed\(age); run 'warren volume failover' again")
   }
 
   private func refusal(_ reason: String) -> WarrenError { Self.refusal(volumes, reason) }

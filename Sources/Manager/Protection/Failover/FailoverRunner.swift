@@ -136,14 +136,25 @@ package struct FailoverRunner {
     } catch {
       throw WarrenError(.unavailable, "the database's log was not replayed on node \(node)", cause: error)
     }
-    // The answer's delay would make the time too late, so take that of the node's clock if it is earlier.
-    let end = status.replica.map { min($0.confirmedAt, store.now() + $0.age * -1).inWholeSeconds }
-    let text =
-      end.map { "the database's log was replayed up to \($0)" }
-      ?? "the database's log was given up, which leaves the plain copy: \(status.walProblem); \(status.walDetail)"
     let subject = ObjectName(.volume, try store.view.findOperation(id.rawValue).subject)
-    try await context.advance(id) { $0.findings.append(Finding(.standby, subject, on: node, text: text)) }
+    let finding = Self.describe(status, of: subject, on: node, now: store.now())
+    try await context.advance(id) { $0.findings += finding.map { [$0] } ?? [] }
     return try await context.readReplica(of: group)
+  }
+
+  /// - Returns: nil if there was no log to replay.
+  private static func describe(_ replay: ReplicaStatus, of subject: ObjectName, on node: NodeID, now: Timestamp)
+    -> Finding?
+  {
+    if let replica = replay.replica {
+      // The answer's delay makes the time too late, so take that of the node's clock if it is earlier.
+      let end = min(replica.confirmedAt, now + replica.age * -1).inWholeSeconds
+      return Finding(.updated, subject, on: node, text: "the database's log was replayed up to \(end)")
+    }
+    if replay.walProblem.isEmpty { return nil }
+    let cause = [replay.walProblem, replay.walDetail].filter { !$0.isEmpty }.joined(separator: ": ")
+    let text = "the database's log was given up, and is in the trash of node \(node); the plain copy remains; \(cause)"
+    return Finding(.standby, subject, on: node, text: text)
   }
 
   /// Turns the standby copy into the live data. Errors are retried unless the primary is back, because the standby's

@@ -84,12 +84,14 @@ extension ReplicaDirectory {
   }
 
   private static func trashRecords(of contents: ReplicaContents, now: NodeTime) -> [String: VolumeCopy] {
-    contents.members.filter { $0.value.sizeBytes != nil }.mapValues { member in
-      let words = member.name.split { !($0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_")) }
-      var volume = VolumeCopy(dataID: VolumeID.random().rawValue, name: (words + ["standby"]).joined(separator: "-"))
-      volume.deletedAt = now.date
-      return volume
-    }
+    contents.members.filter { $0.value.sizeBytes != nil }.mapValues { trashRecord(for: $0.name, "standby", now: now) }
+  }
+
+  static func trashRecord(for name: String, _ suffix: Substring, now: NodeTime) -> VolumeCopy {
+    let words = name.split { !($0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_")) }
+    var volume = VolumeCopy(dataID: VolumeID.random().rawValue, name: (words + [suffix]).joined(separator: "-"))
+    volume.deletedAt = now.date
+    return volume
   }
 
   /// Whether a copy of this epoch was promoted. A switchover's old primary may send another copy after the promotion.

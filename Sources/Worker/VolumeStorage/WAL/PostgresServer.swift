@@ -16,6 +16,8 @@ package struct PostgresServer: Codable, Equatable, Sendable {
   package var imageDigest = ""
   /// The directory of `postgres` in the image. Debian has the other programs there too, but not in `PATH`.
   package var programs: String
+  /// Changes with the configuration files in the data directory, which are not in the log.
+  package var settingsVersion = 0
   /// The limits of the server's service.
   package var memoryBytes: Int64 = 0
   package var nanoCPUs: Int64 = 0

@@ -83,10 +83,13 @@ package struct Postmaster: Sendable {
       "the server has tablespaces; move their tables into the data directory, or remove 'wal' from its standby")
     let owner = try FileStamp(directory)
     let program = try process.entry(named: "exe")?.linkTarget().text ?? ""
+    let settings = try directory.names().filter { $0.text.hasSuffix(".conf") }.map {
+      try FileStamp($0, in: directory)?.version.changed ?? 0
+    }
     return PostgresServer(
       directory: .init(
         dataID: dataID, names: names, uid: owner.uid, gid: owner.gid, isAlone: try isOnlyMember && fillsVolume()),
-      programs: FilePath(program).removingLastComponent().string)
+      programs: FilePath(program).removingLastComponent().string, settingsVersion: settings.reduce(0, &+))
   }
 
   /// Whether the volume holds nothing else. Hidden files, such as psql's history, links and empty directories do not

@@ -42,13 +42,21 @@ extension ReplicaDirectory {
   /// Whether the live stream continues the current copy.
   package var continuesLiveWAL: Bool { liveWAL != nil && manifest.copy?.wal?.id == liveWAL?.id }
 
-  /// Whether the live log has grown beyond `limit` bytes, or beyond the room that is left on its disk.
-  package func isWALLonger(than limit: Int64) throws -> Bool {
-    let bytes = Int64(clamping: try liveWAL?.segments().map(\.size).reduce(0, &+) ?? 0)
-    return try bytes > min(limit, room.bytes(besideCopyOf: replica(at: .now)?.sizeBytes ?? 0))
+  /// Whether the stream has to end, or may not begin. A log that continues no copy must also leave room for one. Blocks.
+  package func lacksRoomForWAL() throws -> Bool { try roomForWAL() <= (continuesLiveWAL ? 0 : liveWALBytes()) }
+
+  /// Whether a new copy is due, because the log is long or takes half of its room, or the second tree is missing.
+  package func isReplaySlow(longestLog limit: Int64) throws -> Bool {
+    try !hasSpare || liveWALBytes() > min(limit, roomForWAL())
   }
 
-  /// Creates the directory of a new log, and deletes the earlier logs that continue no copy.
+  private func liveWALBytes() throws -> Int64 {
+    Int64(clamping: try liveWAL?.segments().map(\.size).reduce(0, &+) ?? 0)
+  }
+
+  private func roomForWAL() throws -> Int64 { try room.bytes(besideCopyOf: replica(at: .now)?.sizeBytes ?? 0) }
+
+  /// Creates the directory of a new log, and deletes those that a killed daemon has left and that continue no copy.
   package func beginWAL(of server: PostgresServer) async throws -> ReceivedWAL {
     try await removeWAL(keeping: [manifest.copy?.wal?.id])
     let wal = ReceivedWAL(id: VolumeID.random().rawValue, server: server, in: walPath)
@@ -57,14 +65,30 @@ extension ReplicaDirectory {
     return wal
   }
 
-  /// Deletes all logs, which leaves the plain copy. End the stream first.
-  package func dropWAL() async throws {
+  /// Saves a log whose stream has ended, or deletes it if it continues no copy.
+  package func endWAL(_ wal: ReceivedWAL) async throws {
+    let kept = manifest.copy?.wal?.id
+    if wal.id == kept { try await wal.save() } else { try await removeWAL(keeping: [kept]) }
+  }
+
+  /// Removes all logs, which leaves the plain copy. End the stream first.
+  /// - Parameter toTrash: whether the copy's log goes to the trash as `NAME-wal`. Without its primary, it may be all that
+  ///   is left of its commits.
+  package func dropWAL(toTrash: Bool) async throws {
     var manifest = manifest
-    if manifest.copy?.wal != nil {
-      manifest.copy?.wal = nil
+    if let continuation = manifest.copy?.wal.take() {
       try await save(manifest)
+      let name = manifest.copy?.contents.members[continuation.server.directory.dataID]?.name ?? ""
+      // A full disk must not prevent the failover.
+      if toTrash { try? await trash(wal(of: continuation), as: Self.trashRecord(for: name, "wal", now: .now)) }
     }
     try await removeWAL(keeping: [])
+    try await directories.discard(replayPath)
+  }
+
+  private func trash(_ wal: ReceivedWAL, as record: VolumeCopy) async throws {
+    try await directories.make(record.dataID, name: record.name) { try Errno.check(rename(wal.segmentsPath, $0)) }
+    try await directories.trash.add(record)
   }
 
   /// The time up to which the copy and its log have all commits; nil if no log continues the copy.

@@ -19,9 +19,15 @@ actor ReplicaFeeder {
     var hasLocalCopy = false
     /// The state of the stream of the database's log; nil without one.
     var stream: WALStreamState?
-    var holdsOnlyDatabase = false
+    var server: PostgresServer?
+    /// The server's `settingsVersion` before the last copy.
+    var copiedSettings: Int?
 
-    var mayCopyRarely: Bool { stream == .current && holdsOnlyDatabase && !plan.policy.keepsInterval }
+    /// Whether the log brings all that the next copy would.
+    var mayCopyRarely: Bool {
+      stream == .current && !plan.policy.keepsInterval && server?.directory.isAlone == true
+        && server?.settingsVersion == copiedSettings
+    }
     var due: Duration { schedule.due(during: stream, mayWait: mayCopyRarely) }
   }
 
@@ -86,7 +92,7 @@ actor ReplicaFeeder {
 
   func note(_ stream: WALStreamState?, from server: PostgresServer, of group: String) {
     groups[group]?.stream = stream
-    groups[group]?.holdsOnlyDatabase = server.directory.isAlone
+    groups[group]?.server = server
   }
 
   /// Sends the most overdue copy, if any is due.
@@ -246,10 +252,14 @@ actor ReplicaFeeder {
       try await report(done, total)
     }
     sender.options = options
+    let settings = groups[plan.id]?.server?.settingsVersion
     do {
       let outcome = try await sender.send(method)
       groups[plan.id]?.sizeBytes = outcome.sizeBytes
-      if case .copy = method { groups[plan.id]?.hasLocalCopy = true }
+      if case .copy = method {
+        groups[plan.id]?.hasLocalCopy = true
+        groups[plan.id]?.copiedSettings = settings
+      }
       if !outcome.namesOnlyOnDisk.isEmpty { await record(in: plan) { $0.noteDifferences(outcome.namesOnlyOnDisk) } }
       if let slice = options.slice, outcome.isChecked { await record(in: plan) { $0.noteEqual(slice) } }
       groups[plan.id]?.wasSentLive = method == .live || method == .stopped

@@ -76,7 +76,7 @@ actor ReplicaKeeper {
         status.walProblem = problem.text
         status.walDetail = problem.detail
         logger.error("wal.not-replayed", metadata: ["group": "\(group)", "error": "\(problem.text) \(problem.detail)"])
-        try await directory.dropWAL()
+        try await directory.dropWAL(toTrash: true)
       }
       return status
     }
@@ -111,12 +111,7 @@ actor ReplicaKeeper {
       guard let directory = try? store.directory(of: id), let size = directory.doubledBytes,
         store.isShort(withCopyOf: size, extraBytes: extraBytes)
       else { continue }
-      await streams?.stop(id)
-      try? await jobs.run(id, isPreemptible: false) {
-        // A replay needs the second tree.
-        try await directory.dropWAL()
-        try await directory.removeSecondTree()
-      }
+      try? await jobs.run(id, isPreemptible: false) { try await directory.removeSecondTree() }
       logger.warning("replica.second-tree-removed", metadata: ["group": "\(id)"])
     }
   }
@@ -157,18 +152,16 @@ actor ReplicaKeeper {
     var directory = try directory(of: group)
     // Take the notes out, and store them again only on success. After a failed transfer they may not match the files.
     directory.notes = notes.removeValue(forKey: group) ?? TransferNotes()
-    try await ReplicaReceiver(plan: plan, directory: directory, link: link, connections: arrivals).run()
-    if plans[group]?.continues(plan) == true { notes[group] = directory.notes }
-    if directory.continuesLiveWAL { try await prepareReplay(in: directory, of: plan) }
-  }
-
-  /// Makes the second tree now, which the next transfer would otherwise make, so that a failover need not wait for it.
-  private func prepareReplay(in directory: ReplicaDirectory, of plan: StandbyPlan) async throws {
     do {
-      _ = try await directory.begin(epoch: plan.epoch, keepsCopy: true, now: .now)
-    } catch let error as WarrenError where error.code == .resourceExhausted {
-      await streams?.stop(plan.id)
-      try await directory.dropWAL()
+      try await ReplicaReceiver(plan: plan, directory: directory, link: link, connections: arrivals).run()
+      if plans[group]?.continues(plan) == true { notes[group] = directory.notes }
+      // Make the second tree now and not with the next transfer, so that a replay need not wait for it.
+      if directory.continuesLiveWAL { _ = try await directory.begin(epoch: plan.epoch, keepsCopy: true, now: .now) }
+    } catch  where store.explain(error).code == .resourceExhausted {
+      // The log may take the room that the copy needs. Its primary is alive, and still has those commits.
+      await streams?.stop(group)
+      try await directory.dropWAL(toTrash: false)
+      throw error
     }
   }
 

@@ -35,7 +35,7 @@ extension ContainerdRuntime {
   func withToolContainer<Value: Sendable>(
     _ request: ToolContainer.Request, directory: String, _ body: (ToolContainer) async throws -> Value
   ) async throws -> Value {
-    let image = try await images.ensure(request.image, digest: request.imageDigest, mayPull: false)
+    let image = try await image(for: request)
     var spec = ContainerSpec(image: request.image)
     spec.entrypoint = ["sleep", "\(Int32.max)"]
     spec.user = request.user
@@ -60,6 +60,18 @@ extension ContainerdRuntime {
     // In a task of its own, so that a cancellation does not skip it.
     try await Task { _ = try await containerStore.delete(id) }.value
     return try result.get()
+  }
+
+  /// Without the image of that digest, takes the one of that name, as the service itself would on this node.
+  private func image(for request: ToolContainer.Request) async throws -> PreparedImage {
+    for digest in [request.imageDigest, ""] {
+      do { return try await images.ensure(request.image, digest: digest, mayPull: false) } catch
+        where !isAbsence(error)
+      {
+        try Task.checkCancellation()
+      }
+    }
+    throw WarrenError(.notFound, "the standby's node lacks the image \(request.image); see: warren image list")
   }
 
   func isTool(_ id: String) -> Bool { tools.withLockedValue { $0.contains(id) } }

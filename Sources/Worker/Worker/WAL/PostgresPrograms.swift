@@ -5,7 +5,7 @@ import VolumeStorage
 /// Runs PostgreSQL's programs from the image of a server, as the owner of its data and within its service's limits.
 struct PostgresPrograms: Sendable {
   private static let mostLineBytes = 4096
-  private static let keptErrorBytes = 600
+  private static let keptErrorBytes = 8192
 
   let server: PostgresServer
   let container: ToolContainer
@@ -36,7 +36,10 @@ struct PostgresPrograms: Sendable {
     try Task.checkCancellation()
     if code == 0 { return }
     let text = code == 127 ? "the image lacks \(program); use one that has it" : "\(program) has failed"
-    throw WALProblem(text: text, detail: ProbeOutcome.line(String(decoding: errors, as: UTF8.self)))
+    let lines = String(decoding: errors, as: UTF8.self).split(separator: "\n")
+    // A server goes on logging while it shuts down.
+    let fatal = lines.firstIndex { $0.contains(/FATAL:|PANIC:/) }.map { lines[$0...].prefix(1) }
+    throw WALProblem(text: text, detail: ProbeOutcome.line((fatal ?? lines.suffix(4)).joined(separator: " ")))
   }
 }
 

@@ -131,10 +131,11 @@ struct WALReceiver: Sendable {
   }
 
   private func state(of wal: ReceivedWAL) throws -> WALStreamState {
+    if try directory.lacksRoomForWAL() { throw WALProblem.noRoom }
     guard wal.hasBegun else { return .starting }
     guard directory.continuesLiveWAL else { return .needsCopy }
     let lags = directory.replica(at: .now)?.walAge.map { $0 > Self.longestLag } ?? true
-    return try lags || directory.isWALLonger(than: Self.longestLog) ? .needsShortening : .current
+    return try lags || directory.isReplaySlow(longestLog: Self.longestLog) ? .needsShortening : .current
   }
 
   private static func explain(_ problem: WALProblem, hasBegun: Bool) -> String {

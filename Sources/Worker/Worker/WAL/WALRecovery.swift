@@ -18,6 +18,8 @@ struct WALRecovery: Sendable {
   ]
   private static let ownSettings = [
     "config_file=/warren/run/empty", "shared_buffers=32MB", "max_replication_slots=1000",
+    // Each must be twice the size of a segment, which can be 1 GiB.
+    "min_wal_size=2GB", "max_wal_size=2GB",
     // The caller syncs the whole file system afterwards.
     "fsync=off",
     // No segment is removed then. The owner's archive or replicas may still need it.
@@ -43,13 +45,14 @@ struct WALRecovery: Sendable {
     let before = try await controlData(programs)
     let recorded = Self.recordedSettings.compactMap { label, name in before[label].map { "\(name)=\($0)" } }
     let settings = (Self.ownSettings + recorded).flatMap { ["-c", $0] }
-    // Recovery ends with a checkpoint, whose redo position is the end of the log that was replayed.
+    // Recovery ends with a checkpoint, whose redo position is the end of the log that was replayed. Owners
+    // rename or drop the other databases, but not template0.
     let query = AsyncStream<ExecInput> {
       $0.yield(.stdin(Array("select redo_lsn from pg_catalog.pg_control_checkpoint()\n".utf8)))
       $0.finish()
     }
     var end: WALPosition?
-    try await programs.run("postgres", ["--single", "-D", Self.data] + settings + ["template1"], input: query) { line in
+    try await programs.run("postgres", ["--single", "-D", Self.data] + settings + ["template0"], input: query) { line in
       if let match = line.firstMatch(of: /redo_lsn = "(.*?)"/) { end = WALPosition(lsn: match.1) }
     }
     let after = try await controlData(programs)

@@ -68,8 +68,7 @@ actor WALSource {
         if let server {
           var message = try await link.ask(.server(server, ticket: ticket))
           while case .stream(let state) = message {
-            try await check(ticket)
-            await note(state, server)
+            await note(state, try await check(ticket))
             message = try await link.ask(.done)
           }
         }
@@ -122,8 +121,9 @@ actor WALSource {
     return server
   }
 
+  /// - Returns: the server's files as they are now.
   /// - Throws: if the stream has to end.
-  private func check(_ ticket: String) async throws {
+  @discardableResult private func check(_ ticket: String) async throws -> PostgresServer {
     guard let session = sessions[ticket], plans[session.plan.id]?.continuesStream(of: session.plan) == true else {
       throw WarrenError(.unavailable, "the server has stopped, or its standby has changed; a new stream follows")
     }
@@ -134,7 +134,7 @@ actor WALSource {
     let now = try await onOwnThread { [postmaster = session.postmaster] in
       try postmaster.describe(isOnlyMember: isOnlyMember)
     }
-    if now.directory == session.server.directory { return }
+    if now.directory == session.server.directory { return now }
     throw WarrenError(.unavailable, "the server's volume has changed; a new stream follows")
   }
 

@@ -15,4 +15,6 @@ struct WALProblem: Error, Equatable {
   /// The cause and the cure. It quotes no other program. Empty if there is no log because nothing writes to the data.
   var text: String
   var detail = ""
+
+  static let noRoom = WALProblem(text: "the disk of the standby's node has no room for it; free some space")
 }

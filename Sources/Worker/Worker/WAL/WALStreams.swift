@@ -90,19 +90,19 @@ actor WALStreams {
     var problem = WALProblem(text: "the server has ended the stream; a new one follows")
     do {
       let directory = try directory(of: plan.id)
-      if store.isShort(withCopyOf: directory.replica(at: .now)?.sizeBytes ?? 0, extraBytes: 0) {
-        throw WALProblem(text: "the disk of the standby's node is nearly full; free some space")
-      }
+      if try await onOwnThread({ try directory.lacksRoomForWAL() }) { throw WALProblem.noRoom }
       try await WALReceiver(plan: plan, peers: peers, containers: containers, directory: directory) { [live] wal in
         live.withLockedValue { $0[plan.id] = wal }
       }.run()
     } catch let found as WALProblem {
       problem = found
+    } catch let error as WarrenError where error.code == .notFound {
+      problem = WALProblem(text: error.message)
     } catch {
       problem = WALProblem(text: "the stream has ended; a new one follows", detail: store.explain(error).message)
     }
     let wal = live.withLockedValue { $0[plan.id] }
-    try? await Task { try await wal?.save() }.value
+    if let wal { try? await Task { try await store.directory(of: plan.id).endWAL(wal) }.value }
     live.withLockedValue { $0[plan.id] = nil }
     end(plan.id, with: problem, wasCheap: wal == nil, lasted: NodeTime.now.uptime - start)
   }
