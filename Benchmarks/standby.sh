@@ -6,6 +6,8 @@
 #   reads     how often one copy reads a file of MIB that keeps changing, on both nodes
 #   limit     the freeze for that file on a node with MEMORY_MIB of memory (default: 1024); only if it is named
 #   failover  the time from a power cut until PostgreSQL answers on another node
+#   wal       pgbench with a bare pg_receivewal, a plain standby and a streamed log, each standby over whole periods;
+#             then a power cut at the end of a period
 # With FILE_SYSTEM=xfs or ext4, the volumes are on loop devices with that file system.
 # All hosts share this machine's cores and disk. Needs root, rsync and mmdebstrap.
 set -euo pipefail
@@ -79,6 +81,75 @@ measure_rate() {
   after=$(transactions)
   echo "pgbench: $with a second during $copies copies and $failures failures, $before and $after without," \
     "× $(ratio $((2 * with)) $((before + after)))"
+}
+
+# rate_during COMMAND...: the transactions a second of a pgbench that is running.
+rate_during() {
+  local first began
+  first=$(sql db 'select txid_current()') began=$(now_ms)
+  quietly "$@"
+  echo $((($(sql db 'select txid_current()') - first) * 1000 / ($(now_ms) - began)))
+}
+# await_copies COUNT
+await_copies() {
+  local goal
+  goal=$(($(count_events replica.sent) + $1))
+  while [ "$(count_events replica.sent)" -lt $goal ]; do sleep 2; done
+}
+log_mib() { on "$1" sh -c 'du -cm /var/lib/warren/volumes/*.replica/wal' | awk 'END { print $1 }'; }
+
+# The floor. The receiver runs on the server's node, so its log does not cross the mesh.
+rate_with_bare_receiver() {
+  api volume create bare --node "$(node_of db)" >/dev/null
+  quietly api service create bare --image postgres:debian --mount bare:/wal --env PGPASSWORD=test --stop-timeout 1s \
+    -- pg_receivewal --host db --username postgres --directory /wal
+  rate_during sleep "$seconds"
+  quietly api service delete bare
+  quietly api volume delete bare --now
+}
+
+measure_wal() {
+  local before bare plain streamed after began period from to copies
+  start_database
+  run_in db sh -c 'echo "host replication all all md5" >>$PGDATA/pg_hba.conf'
+  quietly sql db 'select pg_reload_conf()'
+  run_in db pgbench -U postgres --no-vacuum --client 4 --time 86400 >/dev/null 2>&1 &
+  disown
+  sleep 20
+  before=$(rate_during sleep "$seconds")
+  bare=$(rate_with_bare_receiver)
+  quietly api volume update data --failover auto
+  quietly eventually 600 standby_is data .autoReady
+  plain=$(rate_during await_copies 2)
+  quietly api volume update data --wal
+  quietly eventually 600 standby_is data '.walLag != null'
+  began=$SECONDS
+  streamed=$(rate_during await_copies 1)
+  period=$((SECONDS - began))
+
+  from=$(node_of db) to=$(volume data .standbyStatus.nodeId)
+  # The period ends when the next copy freezes the database.
+  copies=$(count_events copy.frozen)
+  while [ "$(count_events copy.frozen)" = "$copies" ] && [ "$(log_mib "$to")" -lt 2040 ]; do sleep 1; done
+  echo "power cut with $(log_mib "$to") MiB of log"
+  began=$(now_ms)
+  fleet_power_off "$from"
+  quietly eventually 300 runs_on db "$to"
+  quietly eventually 300 sql db 'select 1'
+  echo "PostgreSQL answers after $(($(now_ms) - began)) ms; $(grep -h 'wal\..*replayed' "$FLEET/log/$to.log")"
+  fleet_boot "$from"
+  quietly starts "$from" start
+
+  quietly api volume update data --no-standby
+  run_in db pgbench -U postgres --no-vacuum --client 4 --time $((seconds + 25)) >/dev/null 2>&1 &
+  sleep 20
+  after=$(rate_during sleep "$seconds")
+  wait $!
+  echo "pgbench a second: $before and $after alone"
+  share() { echo "$1, × $(ratio $((2 * $1)) $((before + after)))"; }
+  echo "  with a bare pg_receivewal: $(share "$bare")"
+  echo "  with a plain standby: $(share "$plain")"
+  echo "  with a streamed log, in a period of $period s: $(share "$streamed")"
 }
 
 measure_freeze() {
@@ -203,4 +274,4 @@ measure_failover() {
 fleet_up h1 h2 h3
 [ -z "${FILE_SYSTEM:-}" ] || for host in h2 h3; do mount_volumes $host; done
 quietly three_managers
-for part in ${parts:-move rate freeze reads failover}; do "measure_$part"; done
+for part in ${parts:-move rate freeze reads failover wal}; do "measure_$part"; done

@@ -28,6 +28,25 @@ import Testing
     #expect(spec.backups["/db"] == BackupPolicy(.off))
   }
 
+  @Test func aStreamedLogKeepsOnlyAnIntervalThatTheFileGives() throws {
+    let file = """
+      services:
+        a: {image: app, x-warren: {standby: {wal: true, failover: auto, max_loss: 30s}}}
+        b: {image: app, x-warren: {standby: {wal: true, every: 1m}}}
+        c: {image: app, x-warren: {standby: {every: 1m}}}
+      """
+    let policies = try Documents().stack(file).services.map(\.spec).sorted { $0.name < $1.name }.map(\.defaultStandby)
+    #expect(policies.map { $0?.streamsWAL } == [true, true, false])
+    #expect(policies.map { $0?.keepsInterval } == [false, true, false])
+  }
+
+  @Test func aStreamedLogIsNoDefaultForAFile() {
+    let error = #expect(throws: (any Error).self) {
+      try Documents().stack("x-warren: {standby: {wal: true}}\nservices: {a: {image: app}}")
+    }
+    #expect(error.map { "\($0)" }?.contains("only for PostgreSQL") == true)
+  }
+
   @Test func theMostSpecificStandbyKeyDecides() throws {
     let file = """
       x-warren: {standby: {failover: auto}}

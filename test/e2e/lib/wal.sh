@@ -26,7 +26,8 @@ $(printf '    %s\n' "${@:2}")
     image: postgres:debian
     entrypoint: [sleep, infinity]
     stop_signal: SIGKILL
-    environment: {PGHOST: db, PGUSER: ${DB_USER:-postgres}, PGDATABASE: postgres, PGPASSWORD: test, PGCONNECT_TIMEOUT: 2}
+    environment: {PGHOST: db, PGPORT: "${DB_PORT:-5432}", PGUSER: ${DB_USER:-postgres}, PGPASSWORD: test,
+      PGDATABASE: postgres, PGCONNECT_TIMEOUT: "2"}
     deploy: {placement: {constraints: [node.id == h1]}}
 volumes: {data: {x-warren: {standby: $1}}, files: {}}
 END

@@ -70,6 +70,36 @@ import WarrenProto
     }
   }
 
+  @Test(arguments: ["revoke", "replay", "promote"]) func aStreamedLogIsReplayedBeforeThePromotion(
+    newLeaderAt call: String
+  )
+    async throws
+  {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby()
+      fixture.disks.change { $0.replicas["g"]?.replica.walAge = .seconds(60) }
+      try await fixture.setDown("n1")
+      let operation = try await fixture.finish(try await fixture.startFailover(), changingLeaderAt: call)
+      #expect(operation.state == .succeeded)
+      #expect(operation.findings.count { $0.text.contains("log was replayed") } == 1)
+    }
+  }
+
+  @Test func aFailedReplayAsksAgainBeforeItLosesMore() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby()
+      fixture.disks.change {
+        $0.replicas["g"]?.replica.walAge = .seconds(60)
+        $0.replicas["g"]?.ageWithoutWAL = .seconds(600)
+      }
+      try await fixture.setDown("n1")
+      let operation = try await fixture.finish(try await fixture.startFailover(), holding: "revoke") {}
+      #expect(operation.state == .failed && operation.findings.contains { $0.text.contains("log was given up") })
+      #expect(try fixture.place() == "n1: newer rows")
+      #expect(try await fixture.previewFailover().age.seconds == 600)
+    }
+  }
+
   @Test func cancellingAFailoverDuringThePromotionHasNoEffect() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby()
