@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2154
+# suite: test-all
 # A copy that rsync damages or skips is not accepted. `volume verify` finds a byte that has changed below the file
 # system, at each stage, and repairs it. After a switchover only the differences are sent.
 use replicas failovers
