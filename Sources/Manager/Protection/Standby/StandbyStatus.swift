@@ -119,6 +119,10 @@ package struct StandbyStatus {
     if wantsAuto, let replica, !replica.isFenced || replica.generation != group.generation {
       return "no copy has been made since its node confirmed its fence"
     }
+    // With `wal`, the maximum loss may be shorter than the interval. That holds only while the age counts from the log.
+    if wantsAuto, let replica, replica.walAge != replica.age, group.policy.maxLoss <= group.policy.interval {
+      return "between two copies its standby gets older than --max-loss; copy more often, or raise that"
+    }
     return placement.tie
   }
 

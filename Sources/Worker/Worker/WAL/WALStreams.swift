@@ -96,6 +96,9 @@ actor WALStreams {
       }.run()
     } catch let found as WALProblem {
       problem = found
+    } catch is CancellationError {
+      // A promotion or a new plan has ended the stream, which is no fault.
+      problem = WALProblem(text: "")
     } catch let error as WarrenError where error.code == .notFound {
       problem = WALProblem(text: error.message)
     } catch {

@@ -138,6 +138,13 @@ import Testing
     #expect(try await pair.shell("ls b/g.replica/wal").split(separator: "\n") == [wal.id[...]])
   }
 
+  @Test func aNewCopyTrimsTheLogThatItContinues() async throws {
+    let next = ReceivedWAL.Continuation(
+      id: wal.id, server: wal.server, firstSegment: "\(Self.prefix)3", leastEnd: 7 << 19)
+    try await directory.commit(directory.manifest.copy?.contents, token: 1, moment: .now, wal: next)
+    #expect(try wal.segments().map(\.name) == [next.firstSegment])
+  }
+
   @Test func aCopyWithoutAStreamEndsTheLog() async throws {
     try await pair.copy()
     #expect(try pair.b.store.directory(of: "g").replica(at: .now)?.walAge == nil)

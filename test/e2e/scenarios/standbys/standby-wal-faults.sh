@@ -46,10 +46,10 @@ check "a stopped database is no problem" eventually 90 standby_is shop_data '.st
 api service start shop_db >/dev/null
 require "a new stream follows its start" streams
 
-# damage_log FILTER FROM-KIB KIB: overwrites a part of the standby's log. The filter picks one of the segments' paths.
+# damage_log FILTER FROM-KIB KIB: overwrites a part of the standby's log. The filter picks one complete segment.
 damage_log() {
-  on "$new" sh -c 'file=$(find /var/lib/warren/volumes/*.replica/wal -name "0000*" | sort | $0)
-    dd if=/dev/urandom of="$file" bs=1k seek="$1" count="$2" conv=notrunc status=none' "$@"
+  on "$new" sh -c 'file=$(find /var/lib/warren/volumes/*.replica/wal -name "0000*" ! -name "*.partial" | sort | $0)
+    dd if=/dev/zero of="$file" bs=1k seek="$1" count="$2" conv=notrunc,nocreat status=none' "$@"
 }
 next_segment() { ask 'select pg_switch_wal()' >/dev/null && sleep 2; }
 ask 'alter database template1 rename to theirs' >/dev/null
@@ -58,7 +58,7 @@ ask "begin; create table prepared (); prepare transaction 'open'" >/dev/null
 require "a client commits rows" start_commits
 next_segment && next_segment && next_segment
 new=$(other "$(node_of shop_db)")
-damage_log 'sed -n 3p' 16 1
+require "the standby's log is damaged" eventually 30 damage_log 'sed -n 3p' 16 1
 lose_primary
 check_failover
 check "a bad record has ended the replay early" test "$(lost_ms)" -gt 1500
@@ -75,7 +75,7 @@ require "the log streams back" streams
 require "a client commits rows" start_commits
 next_segment
 new=$(other "$(node_of shop_db)")
-damage_log 'head -n 1' 0 65536
+require "the standby's log is damaged" eventually 30 damage_log 'head -n 1' 0 65536
 lose_primary
 check_failover
 check "a log that breaks the recovery leaves the plain copy" last_failover_says 'log was given up'
@@ -94,7 +94,7 @@ require "a client commits rows" start_commits
 sleep 30
 next_segment
 new=$(other "$(node_of shop_db)")
-damage_log 'head -n 1' 0 65536
+require "the standby's log is damaged" eventually 30 damage_log 'head -n 1' 0 65536
 lose_primary
 check "a plain copy that is too old waits for the owner" eventually 120 has_condition not-failed-over 'older than --max-loss'
 check "who accepts the loss" api volume failover shop_data --yes --timeout 2m
@@ -103,6 +103,8 @@ require "the old node returns" bring_back
 
 DB_MOUNT="$DB_MOUNT, files:/files"
 require "the database gets a second volume" deploy_shop '{failover: auto, wal: true}' "$options" 'user: "999:1234"'
+check "whose copies are too rare for that maximum loss" eventually 120 has_condition standby-unusable 'older than'
+api volume update shop_data --max-loss 15m >/dev/null
 require "its log streams" streams
 sleep 5
 check "the standby's age is that of the files" standby_is shop_data \
