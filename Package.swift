@@ -320,7 +320,7 @@ let package = Package(
         "ClusterModel", "ClusterSecurity", "Containerd", "DockerAPI", "GRPCSupport", "HealthProbes", "HostNetwork",
         "LogFiles", "OCI", "FileCopy", "Listeners", "Orchestration", "Restic", "Sockets", "VolumeStorage", "WarrenAPI",
         "WarrenProto", .crypto, .grdb, .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency,
-        .protobuf, "DiskReserve", "HTTPServing", .httpTypes, .hummingbird, "CLinux",
+        .protobuf, "DiskReserve", "HTTPServing", .httpTypes, .hummingbird, "CLinux", "ProgramSupport",
       ]),
 
     library("Client/Manifests", ["ClusterModel", "OCI", .yams], small),

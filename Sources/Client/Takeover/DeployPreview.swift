@@ -25,7 +25,10 @@ struct DeployPreview {
       request.stoppedServices = []
       do {
         let findings = try await deployment.findings(about: request)
-        let missing = findings.filter { $0.kind == .missingExternal && !planned.contains($0.object) }
+        let missing = findings.filter {
+          let isMissing = $0.kind == .missingExternal || $0.kind == .leftInDocker && $0.object.kind == .volume
+          return isMissing && !planned.contains($0.object)
+        }
         result.obstacles += (missing + findings.filter { $0.kind == .unplaceable }).map(\.text)
         result.warnings += findings.filter { $0.kind == .portTaken }.map(\.text)
         result.warnings += request.documents.services.flatMap { $0.spec.warnings(among: deployment.nodes) }

@@ -33,6 +33,13 @@ package enum DockerGuard {
     if projects.count < installations.count {
       Terminal.warn("this user cannot see whether Docker has project \(name) too; root can")
     }
+    if projects.contains(where: { $0.containers.contains { $0.swarmStack != nil && $0.isRunning } }) {
+      throw DockerServer.refusal(ofSwarmStack: name)
+    }
+    // Swarm's volumes may be on any node, so only the leader can say where its data is.
+    if installations.contains(where: \.isInSwarm), nodes.managersSupport(.survival) {
+      projects = projects.map(\.withoutSwarm)
+    }
     if projects.isEmpty { return }
     let own = try await volumesWithData(on: node, client, options)
     let wasTakenOver = (try? TakeoverRecords(on: node).finished())?.contains { $0.stacks.contains(name) } ?? false
@@ -69,7 +76,9 @@ package enum DockerGuard {
         let name = server.volumes.first(where: { missing.contains($0.name) && $0.mayHaveData })?.name
       else { continue }
       let user = server.containers.first { $0.mounts.contains { $0.volume == name } }
-      let takeover = user.map { "warren takeover \($0.stack)" } ?? "warren compose up -d --from-docker"
+      let takeover =
+        user.map { "warren takeover \($0.swarmStack.map { "--swarm \($0) -c FILE" } ?? $0.stack)" }
+        ?? "warren compose up -d --from-docker"
       throw WarrenError(
         .failedPrecondition,
         "volume \(name) is Docker's, and would be empty here; nothing was run; take it over with "

@@ -13,6 +13,15 @@ struct DockerProject {
   /// Docker's containers of the project's services.
   var containers: [DockerContainer] { server.containers(of: name) }
 
+  /// The project without Swarm's tasks, and without the volumes that no other container or Compose project has.
+  var withoutSwarm: DockerProject {
+    var rest = server
+    rest.containers.removeAll { $0.swarmStack != nil }
+    let mounted = Set(rest.containers.flatMap(\.mounts).compactMap(\.volume))
+    rest.volumes.removeAll { !mounted.contains($0.name) && $0.labels?[ServiceSpec.projectLabel] == nil }
+    return DockerProject(name: name, documents: documents, server: rest)
+  }
+
   func service(of container: DockerContainer) -> DeclaredService? {
     documents.services.first { $0.spec.name == container.serviceName }
   }

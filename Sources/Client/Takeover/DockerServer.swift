@@ -58,6 +58,14 @@ package struct DockerServer: Sendable {
         + (known.isEmpty ? "it has no container at all" : "name one of \(known.joined(separator: ", "))"))
   }
 
+  /// The error for a command that would treat a stack of Swarm as a project of this machine.
+  static func refusal(ofSwarmStack stack: String) -> WarrenError {
+    WarrenError(
+      .failedPrecondition,
+      "\(stack) is a stack of Swarm, and may have data on other nodes; nothing was changed; "
+        + "move it with 'warren takeover --swarm \(stack.shellWord) -c FILE'")
+  }
+
   /// Partitions the stacks into groups that are connected, directly or indirectly, by shared networks or volumes.
   func groups(of stacks: [String]) -> [Group] {
     var groups: [Group] = []

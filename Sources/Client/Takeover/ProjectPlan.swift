@@ -100,8 +100,10 @@ struct ProjectPlan {
 
   private mutating func check(_ container: DockerContainer) {
     let name = container.name
-    if container.labels["com.docker.swarm.task.id"] != nil {
-      findings.obstacles.append("\(name) is a task of Swarm; deploy its stack with 'warren stack deploy'")
+    if let service = container.swarmService {
+      findings.obstacles.append(
+        "\(name) is a task of Swarm's service \(service); put that into a stack, and move it with 'warren takeover --swarm'"
+      )
     } else if container.isOneOff {
       guard container.isActive else { return }
       findings.obstacles.append("\(name) is a run that has not ended; wait for it, or stop it")

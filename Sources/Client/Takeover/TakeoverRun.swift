@@ -89,6 +89,8 @@ package struct TakeoverRun {
   ) async throws -> [(plan: TakeoverPlan, record: TakeoverRecord)] {
     let server = try await survey()
     let unfinished = try site.records.unfinished()
+    let tasks = server.groups(of: stacks).flatMap(\.stacks).flatMap(server.containers(of:))
+    if let stack = tasks.compactMap(\.swarmStack).first { throw DockerServer.refusal(ofSwarmStack: stack) }
     var pending = stacks
     for stack in server.groups(of: stacks).flatMap(\.stacks) where !unfinished.flatMap(\.stacks).contains(stack) {
       if try await isDone(stack, in: server) { pending.removeAll { $0 == stack } }

@@ -17,7 +17,7 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_StartRunResponse {
     let isByAdministrator = AuthorizedCall.current?.deployer == nil
     let start = try RunStart(request, isByAdministrator: isByAdministrator, newID: ServiceID.random)
-    let survey = await survey(start.pathsToSurvey(in: try await currentView()))
+    let survey = await survey(for: start.declared, in: try await currentView())
     let newID = TaskID.random()
     let (id, findings) = try await store.update { transaction -> (TaskID, [Finding]) in
       if let record = try transaction.outcome(of: "StartRun", requestID: request.requestID) {

@@ -92,7 +92,7 @@ extension ManagerAPI {
 
   /// Applies the deploy in a transaction that is never committed, within the caller's limits.
   func dryRun(_ requested: Deploy) async throws -> (deploy: Deploy, outcome: Deploy.Outcome, StoreTransaction) {
-    let survey = await survey(try requested.decided(in: store.view).pathsToSurvey(in: store.view))
+    let survey = await survey(for: try requested.decided(in: store.view), in: store.view)
     var transaction = StoreTransaction(base: store.view)
     let deploy = try requested.decided(in: transaction.view)
     let context = Deploy.Context(sealer: sealer, now: store.now(), survey: survey, isDryRun: true)
@@ -100,6 +100,10 @@ extension ManagerAPI {
     try AuthorizedCall.current?.deployer?.review(transaction)
     try AuthorizedCall.current?.deployer?.requireShipped(outcome.paths)
     return (deploy, outcome, transaction)
+  }
+
+  func survey(for deploy: Deploy?, in view: StoreView) async -> DataSurvey {
+    await survey(deploy?.pathsToSurvey(in: view), dockerVolumes: deploy?.dockerVolumesToSurvey(in: view))
   }
 
   private func preview(_ requested: Deploy) async throws -> Warren_V1_ApplyServicesResponse {
@@ -167,7 +171,7 @@ extension ManagerAPI {
     let view = try await currentView()
     let expected = try? makeDeploy(view)
     let yields = try await checkNodes(for: expected?.specs ?? [])
-    let survey = await survey(expected?.pathsToSurvey(in: view))
+    let survey = await survey(for: expected, in: view)
     return try await store.update { transaction in
       if let record = try transaction.outcome(of: method, requestID: requestID) {
         let parts = record.objectID.split(separator: ";")

@@ -92,12 +92,12 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
 
   /// Asks the nodes what data they have at these paths. Only the leader can reach them.
   /// - Parameter paths: nil skips the survey.
-  func survey(_ paths: Set<String>?) async -> DataSurvey {
+  func survey(_ paths: Set<String>?, dockerVolumes: [String]? = nil) async -> DataSurvey {
     guard let paths else { return DataSurvey() }
     let view = store.view
     // A deployer may ask only about its own paths, because the answers appear in errors and findings.
     let asked = AuthorizedCall.current?.deployer?.ownPaths(among: paths, in: view) ?? paths
-    return await copier.survey(paths: asked, in: view)
+    return await copier.survey(paths: asked, dockerVolumes: dockerVolumes, in: view)
   }
 
   func dataPlan(_ survey: DataSurvey, localNode: String = "") -> DataPlan {

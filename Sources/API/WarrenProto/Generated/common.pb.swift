@@ -160,6 +160,9 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
   /// by the registry's image
   case buildReplaced // = 44
 
+  /// only in a dry run with guard_docker: the deploy would be refused
+  case leftInDocker // = 45
+
   /// What became of a service in a drill.
   case drillHealthy // = 50
 
@@ -199,6 +202,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case 42: self = .overwritten
     case 43: self = .lifeCycleChanged
     case 44: self = .buildReplaced
+    case 45: self = .leftInDocker
     case 50: self = .drillHealthy
     case 51: self = .drillStarted
     case 52: self = .drillSkipped
@@ -235,6 +239,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case .overwritten: return 42
     case .lifeCycleChanged: return 43
     case .buildReplaced: return 44
+    case .leftInDocker: return 45
     case .drillHealthy: return 50
     case .drillStarted: return 51
     case .drillSkipped: return 52
@@ -273,6 +278,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     .overwritten,
     .lifeCycleChanged,
     .buildReplaced,
+    .leftInDocker,
     .drillHealthy,
     .drillStarted,
     .drillSkipped,
@@ -675,7 +681,7 @@ nonisolated extension Warren_V1_Protocol: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension Warren_V1_FindingKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{1}FINDING_KIND_FILE_UNREADABLE\0\u{2}\u{c}FINDING_KIND_PORT_YIELDED\0\u{2}\u{a}FINDING_KIND_PORT_TAKEN\0\u{1}FINDING_KIND_NOT_BUILT\0\u{1}FINDING_KIND_OVERWRITTEN\0\u{1}FINDING_KIND_LIFE_CYCLE_CHANGED\0\u{1}FINDING_KIND_BUILD_REPLACED\0\u{2}\u{6}FINDING_KIND_DRILL_HEALTHY\0\u{1}FINDING_KIND_DRILL_STARTED\0\u{1}FINDING_KIND_DRILL_SKIPPED\0\u{2}0FINDING_KIND_STANDBY\0\u{2}(FINDING_KIND_NOT_PUBLISHED\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{1}FINDING_KIND_FILE_UNREADABLE\0\u{2}\u{c}FINDING_KIND_PORT_YIELDED\0\u{2}\u{a}FINDING_KIND_PORT_TAKEN\0\u{1}FINDING_KIND_NOT_BUILT\0\u{1}FINDING_KIND_OVERWRITTEN\0\u{1}FINDING_KIND_LIFE_CYCLE_CHANGED\0\u{1}FINDING_KIND_BUILD_REPLACED\0\u{1}FINDING_KIND_LEFT_IN_DOCKER\0\u{2}\u{5}FINDING_KIND_DRILL_HEALTHY\0\u{1}FINDING_KIND_DRILL_STARTED\0\u{1}FINDING_KIND_DRILL_SKIPPED\0\u{2}0FINDING_KIND_STANDBY\0\u{2}(FINDING_KIND_NOT_PUBLISHED\0")
 }
 
 nonisolated extension Warren_V1_Severity: SwiftProtobuf._ProtoNameProviding {

@@ -245,6 +245,12 @@ package nonisolated struct Warren_V1_ProjectFiles: Sendable {
   /// those that were selected
   package var profiles: [String] = []
 
+  /// the client's host name
+  package var machine: String = String()
+
+  /// the project's directory there
+  package var directory: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct File: Sendable {
@@ -596,6 +602,12 @@ package nonisolated struct Warren_V1_DeployIntent: @unchecked Sendable {
   package var mayLeaveData: Bool {
     get {_storage._mayLeaveData}
     set {_uniqueStorage()._mayLeaveData = newValue}
+  }
+
+  /// Needs feature level 15. Refuses a first deploy that leaves Docker's data behind; without it, that is a warning.
+  package var guardDocker: Bool {
+    get {_storage._guardDocker}
+    set {_uniqueStorage()._guardDocker = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1590,7 +1602,7 @@ nonisolated extension Warren_V1_DownService: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_ProjectFiles: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ProjectFiles"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{3}compose_files\0\u{1}omitted\0\u{3}env_files\0\u{1}profiles\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{3}compose_files\0\u{1}omitted\0\u{3}env_files\0\u{1}profiles\0\u{1}machine\0\u{1}directory\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1603,6 +1615,8 @@ nonisolated extension Warren_V1_ProjectFiles: SwiftProtobuf.Message, SwiftProtob
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.omitted) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.envFiles) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.profiles) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.machine) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.directory) }()
       default: break
       }
     }
@@ -1624,6 +1638,12 @@ nonisolated extension Warren_V1_ProjectFiles: SwiftProtobuf.Message, SwiftProtob
     if !self.profiles.isEmpty {
       try visitor.visitRepeatedStringField(value: self.profiles, fieldNumber: 5)
     }
+    if !self.machine.isEmpty {
+      try visitor.visitSingularStringField(value: self.machine, fieldNumber: 6)
+    }
+    if !self.directory.isEmpty {
+      try visitor.visitSingularStringField(value: self.directory, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1633,6 +1653,8 @@ nonisolated extension Warren_V1_ProjectFiles: SwiftProtobuf.Message, SwiftProtob
     if lhs.omitted != rhs.omitted {return false}
     if lhs.envFiles != rhs.envFiles {return false}
     if lhs.profiles != rhs.profiles {return false}
+    if lhs.machine != rhs.machine {return false}
+    if lhs.directory != rhs.directory {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2068,7 +2090,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeployIntent"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0\u{1}commit\0\u{1}source\0\u{1}follows\0\u{3}ignore_docker\0\u{3}may_leave_data\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0\u{1}commit\0\u{1}source\0\u{1}follows\0\u{3}ignore_docker\0\u{3}may_leave_data\0\u{3}guard_docker\0")
 
   fileprivate class _StorageClass {
     var _services: [Warren_V1_ServiceChange] = []
@@ -2082,6 +2104,7 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
     var _follows: Bool = false
     var _ignoreDocker: Bool = false
     var _mayLeaveData: Bool = false
+    var _guardDocker: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2103,6 +2126,7 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
       _follows = source._follows
       _ignoreDocker = source._ignoreDocker
       _mayLeaveData = source._mayLeaveData
+      _guardDocker = source._guardDocker
     }
   }
 
@@ -2132,6 +2156,7 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
         case 9: try { try decoder.decodeSingularBoolField(value: &_storage._follows) }()
         case 10: try { try decoder.decodeSingularBoolField(value: &_storage._ignoreDocker) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._mayLeaveData) }()
+        case 12: try { try decoder.decodeSingularBoolField(value: &_storage._guardDocker) }()
         default: break
         }
       }
@@ -2177,6 +2202,9 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
       if _storage._mayLeaveData != false {
         try visitor.visitSingularBoolField(value: _storage._mayLeaveData, fieldNumber: 11)
       }
+      if _storage._guardDocker != false {
+        try visitor.visitSingularBoolField(value: _storage._guardDocker, fieldNumber: 12)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2197,6 +2225,7 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
         if _storage._follows != rhs_storage._follows {return false}
         if _storage._ignoreDocker != rhs_storage._ignoreDocker {return false}
         if _storage._mayLeaveData != rhs_storage._mayLeaveData {return false}
+        if _storage._guardDocker != rhs_storage._guardDocker {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -2293,7 +2293,57 @@ package nonisolated struct Warren_V1_SurveyOperation: Sendable {
   /// also answer with HeldTasks
   package var withTasks: Bool = false
 
+  /// also answer with DockerReport, if the machine has Docker
+  package var withDocker: Bool = false
+
+  package var dockerVolumes: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// What Docker has on a node's machine.
+package nonisolated struct Warren_V1_DockerReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// those of docker_volumes that have data
+  package var volumes: [Warren_V1_DockerReport.Volume] = []
+
+  package var inSwarm: Bool = false
+
+  /// those with a running task on this machine
+  package var swarmStacks: [String] = []
+
+  /// those whose finished takeover this machine has recorded
+  package var takenStacks: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Volume: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var name: String = String()
+
+    package var data: Warren_V1_PathReport {
+      get {_data ?? Warren_V1_PathReport()}
+      set {_data = newValue}
+    }
+    /// Returns true if `data` has been explicitly set.
+    package var hasData: Bool {self._data != nil}
+    /// Clears the value of `data`. Subsequent reads from it will return its default value.
+    package mutating func clearData() {self._data = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _data: Warren_V1_PathReport? = nil
+  }
 
   package init() {}
 }
@@ -2530,6 +2580,14 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .heldTasks(newValue)}
   }
 
+  package var docker: Warren_V1_DockerReport {
+    get {
+      if case .docker(let v)? = output {return v}
+      return Warren_V1_DockerReport()
+    }
+    set {output = .docker(newValue)}
+  }
+
   /// about an imported archive
   package var note: String {
     get {
@@ -2754,6 +2812,7 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case path(Warren_V1_PathReport)
     case mounts(Warren_V1_MountAnswer)
     case heldTasks(Warren_V1_HeldTasks)
+    case docker(Warren_V1_DockerReport)
     /// about an imported archive
     case note(String)
     /// a piece of it
@@ -6478,7 +6537,7 @@ nonisolated extension Warren_V1_MountAnswer: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_SurveyOperation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SurveyOperation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}paths\0\u{3}with_tasks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}paths\0\u{3}with_tasks\0\u{3}with_docker\0\u{3}docker_volumes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6488,6 +6547,8 @@ nonisolated extension Warren_V1_SurveyOperation: SwiftProtobuf.Message, SwiftPro
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.paths) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.withTasks) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.withDocker) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.dockerVolumes) }()
       default: break
       }
     }
@@ -6500,12 +6561,104 @@ nonisolated extension Warren_V1_SurveyOperation: SwiftProtobuf.Message, SwiftPro
     if self.withTasks != false {
       try visitor.visitSingularBoolField(value: self.withTasks, fieldNumber: 2)
     }
+    if self.withDocker != false {
+      try visitor.visitSingularBoolField(value: self.withDocker, fieldNumber: 3)
+    }
+    if !self.dockerVolumes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.dockerVolumes, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_SurveyOperation, rhs: Warren_V1_SurveyOperation) -> Bool {
     if lhs.paths != rhs.paths {return false}
     if lhs.withTasks != rhs.withTasks {return false}
+    if lhs.withDocker != rhs.withDocker {return false}
+    if lhs.dockerVolumes != rhs.dockerVolumes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DockerReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DockerReport"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volumes\0\u{3}in_swarm\0\u{3}swarm_stacks\0\u{3}taken_stacks\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.volumes) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.inSwarm) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.swarmStacks) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.takenStacks) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.volumes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.volumes, fieldNumber: 1)
+    }
+    if self.inSwarm != false {
+      try visitor.visitSingularBoolField(value: self.inSwarm, fieldNumber: 2)
+    }
+    if !self.swarmStacks.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.swarmStacks, fieldNumber: 3)
+    }
+    if !self.takenStacks.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.takenStacks, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DockerReport, rhs: Warren_V1_DockerReport) -> Bool {
+    if lhs.volumes != rhs.volumes {return false}
+    if lhs.inSwarm != rhs.inSwarm {return false}
+    if lhs.swarmStacks != rhs.swarmStacks {return false}
+    if lhs.takenStacks != rhs.takenStacks {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DockerReport.Volume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Warren_V1_DockerReport.protoMessageName + ".Volume"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}data\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._data) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try { if let v = self._data {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DockerReport.Volume, rhs: Warren_V1_DockerReport.Volume) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs._data != rhs._data {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6728,7 +6881,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{3}has_platform\0\u{4}\u{4}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}\u{1e}held_tasks\0\u{4}\u{a}address_probe\0\u{4}\u{a}disk_report\0\u{4}\u{5}listening_port\0\u{4}\u{2}usage_series\0\u{4}\u{12}has_spare\0\u{1}mounts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{3}has_platform\0\u{4}\u{4}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{2}\u{19}docker\0\u{4}\u{5}held_tasks\0\u{4}\u{a}address_probe\0\u{4}\u{a}disk_report\0\u{4}\u{5}listening_port\0\u{4}\u{2}usage_series\0\u{4}\u{12}has_spare\0\u{1}mounts\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7086,6 +7239,19 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .grantorStatus(v)
         }
       }()
+      case 145: try {
+        var v: Warren_V1_DockerReport?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .docker(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .docker(v)
+        }
+      }()
       case 150: try {
         var v: Warren_V1_HeldTasks?
         var hadOneofValue = false
@@ -7297,6 +7463,10 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .grantorStatus?: try {
       guard case .grantorStatus(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 120)
+    }()
+    case .docker?: try {
+      guard case .docker(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 145)
     }()
     case .heldTasks?: try {
       guard case .heldTasks(let v)? = self.output else { preconditionFailure() }

@@ -22,7 +22,7 @@ struct StackDeployCommand: AsyncParsableCommand {
   var prune = false
   @Flag(help: "Back up, try the change on a copy of the data first, and roll back if it fails.") var rehearse = false
   @Flag(help: "Take the project over from Docker on this machine, with its images and volumes.") var fromDocker = false
-  @Flag(help: "Continue although Docker has the project on this machine.") var ignoreDocker = false
+  @Flag(help: "Continue although Docker has the project, or its data.") var ignoreDocker = false
   // Accepted for compatibility with Swarm, and ignored: registry logins are stored in the cluster.
   @Flag(help: .hidden) var withRegistryAuth = false
   @OptionGroup var waiting: WaitOptions

@@ -24,7 +24,8 @@ package struct Deployment {
   /// - Throws: if the leader would refuse the request. A missing `external` object is returned as a finding instead.
   package func findings(about request: DeployRequest) async throws -> [Finding] {
     let paths = try await readPaths(of: request.documents)
-    let wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
+    var wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
+    wire.intent.guardDocker = nodes.managersSupport(.survival)
     return try await findings(about: wire)
   }
 
@@ -93,7 +94,8 @@ package struct Deployment {
     }
     // A deployer's request with this field is refused, so set it only where it matters.
     let isGuarded = nodes.contains { $0.faults?.unfinishedTakeovers.contains(wire.stack) == true }
-    wire.intent.ignoreDocker = request.ignoresDocker && isGuarded
+    if request.ignoresDocker, isGuarded { wire.intent.ignoreDocker = true }
+    wire.intent.guardDocker = !request.ignoresDocker && nodes.managersSupport(.survival)
     // Require recent managers. An older leader would store newer service fields, but never act on them.
     for level in [FeatureLevel.resilience, .independence]
     where paths.set.services.contains(where: { $0.spec.requiredFeatureLevel >= level }) {

@@ -17,7 +17,7 @@ package struct DeployRequest {
   /// Whether to back up and try the deploy on a temporary stack first, and to roll back if the real deploy fails.
   package var rehearses = false
   package var reportsOrphans = true
-  /// Whether to deploy even if Docker has the same project on this machine.
+  /// Whether to deploy even if Docker has the same project, or its data.
   package var ignoresDocker = false
   /// The images that were built, by service.
   package var images: [String: String] = [:]

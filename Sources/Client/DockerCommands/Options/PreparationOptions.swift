@@ -14,7 +14,7 @@ struct PreparationOptions: ParsableArguments {
   @Flag(help: "Delete the services that the file no longer has (also COMPOSE_REMOVE_ORPHANS).")
   var removeOrphans = false
   @Flag(help: "Continue without the keys that Warren does not support.") var ignoreUnsupported = false
-  @Flag(help: "Continue although Docker has the project on this machine.") var ignoreDocker = false
+  @Flag(help: "Continue although Docker has the project, or its data.") var ignoreDocker = false
   @Option(help: ArgumentHelp("Let this machine's files win for this relative path (repeatable).", valueName: "path"))
   var useLocal: [String] = []
 

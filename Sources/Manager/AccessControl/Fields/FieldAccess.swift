@@ -84,7 +84,7 @@ enum FieldAccess {
     DataLocation: node_id data_id volume trashed
     DeliveryFailure: count since last_at retry_at reason
     DeployIntent: services scope pull_missing start_exited builds files commit source -follows -ignore_docker
-      -may_leave_data
+      -may_leave_data guard_docker
     DeployProblem: name message last_lines complete
     DeployProgress: name succeeded done total verb steps setbacks
     DeployScope: names recreated no_start keep_templates skip_dependencies extra_volumes renew_anonymous_volumes
@@ -221,7 +221,7 @@ enum FieldAccess {
     Page: size token
     Peer: node_id peer_id path endpoint relay_id last_handshake round_trip mtu
     Placement: constraints max_per_node spread
-    ProjectFiles: files compose_files omitted env_files profiles
+    ProjectFiles: files compose_files omitted env_files profiles machine directory
     ProjectFiles.File: path data mode
     ProtectionGap: kind subject summary next_step
     PublishedPort: host_ip host_port container_port protocol mesh assigned ipv6

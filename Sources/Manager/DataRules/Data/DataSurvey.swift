@@ -27,12 +27,15 @@ package struct DataSurvey: Sendable {
 
   /// The reports of the nodes that answered.
   var nodes: [NodeID: NodeData] = [:]
-  var silent: Set<NodeID> = []
+  package internal(set) var silent: Set<NodeID> = []
   /// Only for the paths that some node has on a network mount.
   var proofs: [String: PathProof] = [:]
 
   /// Creates an empty survey. With an empty survey, `DataPlan` skips every decision that depends on disk contents.
   package init() {}
+
+  /// What Docker has on the nodes that were asked about it.
+  package var docker: [NodeID: NodeData.Docker] { nodes.compactMapValues(\.docker) }
 
   /// The state of the path on the node, or nil if the node did not report it.
   package func state(of path: String, on node: NodeID?) -> NodeData.PathState? {
@@ -101,15 +104,20 @@ extension VolumeCopier {
   private static let answerWait = Duration.seconds(5)
 
   /// Asks every worker which directories it has, and about the state of the paths.
-  /// - Parameter wait: how long to wait for a worker that has no session, but is not known to be down.
+  /// - Parameters:
+  ///   - dockerVolumes: the volumes to look for in Docker's directories; nil to leave Docker out.
+  ///   - wait: how long to wait for a worker that has no session, but is not known to be down.
   package func survey(
-    paths: some Sequence<String>, in view: StoreView, wait: Duration = reconnectWait,
+    paths: some Sequence<String>, dockerVolumes: [String]? = nil, in view: StoreView, wait: Duration = reconnectWait,
     clock: any Clock<Duration> = .continuous
   ) async -> DataSurvey {
     let paths = Set(paths).sorted()
     var survey = await withTaskGroup(of: (NodeID, NodeData?).self) { group in
       for node in view.dataNodes {
-        group.addTask { (node.id, try? await ask(node, paths, wait: node.state == .ready ? wait : .zero, clock)) }
+        group.addTask {
+          let data = try? await ask(node, paths, dockerVolumes, wait: node.state == .ready ? wait : .zero, clock)
+          return (node.id, data)
+        }
       }
       var survey = DataSurvey()
       for await (node, data) in group {
@@ -124,14 +132,16 @@ extension VolumeCopier {
   }
 
   private func ask(
-    _ node: ClusterNode, _ paths: [String], wait: Duration, _ clock: any Clock<Duration>
+    _ node: ClusterNode, _ paths: [String], _ dockerVolumes: [String]?, wait: Duration, _ clock: any Clock<Duration>
   ) async throws -> NodeData {
     for _ in 0..<Int(wait / OperationContext.pollInterval) where !isConnected(node.id) {
       try await clock.sleep(for: OperationContext.pollInterval)
     }
     let operations = try operations(on: node.id, for: "")
     return try await withDeadline(Self.answerWait) {
-      if node.description.featureLevel >= .dataRecords { return try await operations.surveyData(paths: paths) }
+      if node.description.featureLevel >= .dataRecords {
+        return try await operations.surveyData(paths: paths, dockerVolumes: dockerVolumes)
+      }
       var data = NodeData()
       data.copies = try await operations.listVolumes(nil, withSizes: false)
       return data

@@ -69,7 +69,8 @@ extension PathChoice {
 }
 
 extension NodeData.PathUsage {
-  fileprivate var text: String {
+  /// The size and the time, by which an operator chooses among directories.
+  package var text: String {
     "\(isPartial ? "at least " : "")\(ByteCount.text(bytes)), modified \(modifiedAt.inWholeSeconds)"
   }
 }

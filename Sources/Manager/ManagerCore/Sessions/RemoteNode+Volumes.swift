@@ -70,25 +70,21 @@ extension RemoteNode {
     return mounts
   }
 
-  func surveyData(paths: [String]) async throws -> NodeData {
+  func surveyData(paths: [String], dockerVolumes: [String]?) async throws -> NodeData {
     var data = NodeData()
     var survey = Warren_V1_SurveyOperation()
     survey.paths = paths
     survey.withTasks = true
+    survey.withDocker = dockerVolumes != nil
+    survey.dockerVolumes = dockerVolumes ?? []
     try await perform(.surveyData(survey)) { output in
       switch output {
       case .heldTasks(let tasks): data.tasks = Set(tasks.ids.map { TaskID($0) })
       case .volume(let copy): data.copies.append(VolumeCopy(wire: copy))
       case .path(let report) where paths.contains(report.path):
         data.paths[report.path] = try NodeData.PathState(wire: report.state)
-        guard report.hasModifiedAt else { return }
-        var usage = NodeData.PathUsage()
-        usage.bytes = report.sizeBytes
-        usage.modifiedAt = Timestamp(wire: report.modifiedAt)
-        usage.isPartial = report.partial
-        usage.files = Int(report.files)
-        usage.contentHash = report.hasContentHash ? report.contentHash : nil
-        data.usage[report.path] = usage
+        data.usage[report.path] = NodeData.PathUsage(wire: report)
+      case .docker(let report): data.docker = NodeData.Docker(wire: report)
       default: break
       }
     }

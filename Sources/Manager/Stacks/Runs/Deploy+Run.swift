@@ -20,6 +20,7 @@ extension Deploy {
     let deployed = old.flatMap { $0.isDormant ? nil : $0 }
     if let old { try Self.checkOwner(of: old.spec, services[0].spec) }
     try requireNoUnfinishedTakeover(in: transaction.view)
+    let leftInDocker = try checkDocker(in: transaction.view, context)
     if let stack {
       try transaction.view.stack(stack)?.requireDeployable()
       _ = try resources.checkOwners(forStack: stack, in: transaction.view)
@@ -46,7 +47,7 @@ extension Deploy {
       try transaction.put(deployed)
     }
     _ = try IngressRules.claimHosts(of: [service.id], in: &transaction)
-    return RunTemplate(service: service, findings: findings.filter { $0.severity == .warning })
+    return RunTemplate(service: service, findings: findings.filter { $0.severity == .warning } + leftInDocker)
   }
 
   private static func store(

@@ -14,7 +14,7 @@ package struct RunStart: Sendable {
   private let overrides: ContainerSpec
   private var ports: [PublishedPort] = []
   /// The deploy that was sent with the request, reduced to the one service being run.
-  private var declared: Deploy?
+  package private(set) var declared: Deploy?
 
   package init(
     _ request: Warren_V1_StartRunRequest, isByAdministrator: Bool = false, newID: () -> ServiceID
@@ -33,9 +33,6 @@ package struct RunStart: Sendable {
     deploy.resources.secrets.removeAll { !used.contains(ObjectName($0.secret.kind, $0.secret.name).lowercased) }
     declared = deploy
   }
-
-  /// The paths to ask the nodes about before the change; nil if no survey is needed.
-  package func pathsToSurvey(in view: StoreView) -> Set<String>? { declared?.pathsToSurvey(in: view) }
 
   /// Stores the run as a pending task.
   /// - Parameter find: looks up a service by its id or name.

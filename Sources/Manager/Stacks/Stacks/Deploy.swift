@@ -62,6 +62,8 @@ package struct Deploy: Sendable {
 
   var services: [Service] = []
   var resources = DeclaredResources()
+  /// The names of the files' volumes that are directories of a node, also those outside the deploy's scope.
+  var plainVolumes: [String] = []
   package internal(set) var stack: String?
   var pruning = Pruning.nothing
   /// The lower-case names of undeclared services of the stack that must be neither pruned nor reported as orphans.
@@ -94,7 +96,9 @@ package struct Deploy: Sendable {
 
   /// The paths to ask the nodes about before the deploy; nil if no survey is needed.
   package func pathsToSurvey(in view: StoreView) -> Set<String>? {
-    DataSurvey.pathsToSurvey(for: specs, in: view)?.union(resources.volumes.compactMap(\.hostPath))
+    let paths = DataSurvey.pathsToSurvey(for: specs, in: view)?.union(resources.volumes.compactMap(\.hostPath))
+    // A first deploy of some services asks about Docker for the others too.
+    return paths ?? (intent?.coversAllServices == false && dockerVolumesToSurvey(in: view) != nil ? [] : nil)
   }
 
   func dataPlan(in view: StoreView, _ context: Context) -> DataPlan {
@@ -109,6 +113,7 @@ package struct Deploy: Sendable {
       try StackSources.requireFollowed(stack, from: intent.source, in: transaction.view)
     }
     try requireNoUnfinishedTakeover(in: transaction.view)
+    let leftInDocker = try checkDocker(in: transaction.view, context)
     var plan = dataPlan(in: transaction.view, context)
     plan.remakesPaths = restores == nil
     for service in services.compactMap({ transaction.view.service(named: $0.spec.name) }) {
@@ -133,7 +138,7 @@ package struct Deploy: Sendable {
     outcome.findings.removeAll { said in
       replaced.contains { ($0.kind, $0.node, $0.path) == (said.kind, said.node, said.path) }
     }
-    outcome.findings += relative.findings.distinct(by: \.self)
+    outcome.findings += relative.findings.distinct(by: \.self) + leftInDocker
     outcome.paths = relative.resolved
     // A client before 0.8.0, which sends no digests, has no way to give its consent.
     if let intent = intent?.wire, intent.follows, !intent.mayLeaveData, !intent.source.digests.isEmpty {

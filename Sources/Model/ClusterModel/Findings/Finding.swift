@@ -41,6 +41,8 @@ package struct Finding: Hashable, Sendable {
     case lifeCycleChanged
     /// The service ran a build, and now runs the image that its registry has under the new name.
     case buildReplaced
+    /// The deploy would be refused, because Docker has the volume's data, or Swarm runs the service's stack.
+    case leftInDocker
     /// In a drill, the service has passed its checks on restored data.
     case drillHealthy = 50
     /// In a restore drill, the service started but was not verified: it has no check, or it ran without its data.
@@ -101,7 +103,7 @@ package struct Finding: Hashable, Sendable {
     case .portYielded, .drillHealthy: .info
     case .standby, .drillStarted, .drillSkipped: .warning
     case .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged, .buildReplaced: .warning
-    case .missingExternal, .unplaceable, .orphaned, .dataLeft: .warning
+    case .missingExternal, .unplaceable, .orphaned, .dataLeft, .leftInDocker: .warning
     case .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .fileUnreadable: .warning
     }
   }
@@ -113,8 +115,10 @@ package struct Finding: Hashable, Sendable {
 
   /// Whether the finding warns that a service would not run, or would not run as its file suggests.
   package var isServiceWarning: Bool {
-    [.missingExternal, .unplaceable, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged, .buildReplaced].contains(
-      kind)
+    [
+      .missingExternal, .unplaceable, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged, .buildReplaced,
+      .leftInDocker,
+    ].contains(kind)
   }
 
   /// Whether the finding reports a change to a stored object that takes effect in the deploy's own transaction.

@@ -32,7 +32,8 @@ package protocol VolumeOperations: RestoreOperations {
   /// - Throws: `notFound`.
   func restoreVolume(_ data: String) async throws
   func listTrash(withSizes: Bool) async throws -> [VolumeCopy]
-  func surveyData(paths: [String]) async throws -> NodeData
+  /// - Parameter dockerVolumes: the volumes to look for in Docker's directory; nil to leave Docker out.
+  func surveyData(paths: [String], dockerVolumes: [String]?) async throws -> NodeData
   /// Needs `FeatureLevel.survival`.
   func probeMounts(_ query: MountQuery) async throws -> [String: NodeMount]
   /// Does a three-way merge of the client's files, the volume's files and the last upload, as `sync.rules` allows.

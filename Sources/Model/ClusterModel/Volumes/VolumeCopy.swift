@@ -70,6 +70,30 @@ package struct NodeData: Hashable, Sendable {
     package init() {}
   }
 
+  /// What Docker has on the node's machine.
+  package struct Docker: Hashable, Sendable {
+    package struct Volume: Hashable, Sendable {
+      package var path: String
+      /// Nil if the directory could not be measured in time.
+      package var usage: PathUsage?
+
+      package init(path: String, usage: PathUsage?) {
+        self.path = path
+        self.usage = usage
+      }
+    }
+
+    /// The volumes that the node was asked about and that have data, by name.
+    package var volumes: [String: Volume] = [:]
+    package var isInSwarm = false
+    /// The stacks of which Swarm runs a task on the machine.
+    package var swarmStacks: Set<String> = []
+    /// The stacks whose finished takeover the machine has recorded.
+    package var takenStacks: Set<String> = []
+
+    package init() {}
+  }
+
   /// The node's volume directories, including those in the trash, and the paths that it has mounted.
   package var copies: [VolumeCopy] = []
   /// The state of each path that the node was asked about. A path whose file system does not respond has no entry.
@@ -78,6 +102,8 @@ package struct NodeData: Hashable, Sendable {
   package var usage: [String: PathUsage] = [:]
   /// The tasks that the node has. Nil for a node of 0.4.0 or earlier.
   package var tasks: Set<TaskID>?
+  /// Nil unless the node was asked about Docker, has it, and has `FeatureLevel.survival`.
+  package var docker: Docker?
 
   package init() {}
 }

@@ -5,7 +5,7 @@ import ProgramSupport
 enum DockerCheck {
   /// Returns no checks on a machine without Docker.
   static func checks(beside tasks: [ClusterTask], dataDirectory: String) -> [DoctorCheck] {
-    if let project = UnfinishedTakeovers.stacks(in: dataDirectory).first {
+    if let project = TakeoverFiles.stacks(.unfinished, in: dataDirectory).first {
       let detail = "the takeover of \(project) has not finished, so it may run neither in Docker nor in Warren"
       return [.warning("docker", detail, fix: "run 'warren takeover \(project)', or add --undo to go back")]
     }
@@ -23,10 +23,15 @@ enum DockerCheck {
     }
     if rivals.isEmpty { return .ok("docker", "starts no container at boot on Warren's ports or paths") }
     let names = rivals.map(\.name).joined(separator: " ")
+    // Swarm would replace a task whose container is stopped.
+    let stack = containers.first { container in
+      rivals.contains { $0.name == container.name } && container.swarmStack != nil
+    }?.stack
     return .warning(
       "docker",
       "now or at the next boot it starts " + rivals.map { "\($0.name) on \($0.what)" }.joined(separator: ", "),
-      fix: "run 'docker update --restart=no \(names)' and 'docker stop \(names)'")
+      fix: stack.map { "stop the services of Swarm's stack \($0), and turn off whatever deploys it there" }
+        ?? "run 'docker update --restart=no \(names)' and 'docker stop \(names)'")
   }
 
   private static func shared(by container: DockerContainer, and task: ClusterTask) -> String? {

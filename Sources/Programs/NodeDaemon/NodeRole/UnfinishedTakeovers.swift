@@ -1,13 +1,13 @@
 import ClusterModel
 import Foundation
+import ProgramSupport
 
 /// Reads the records that `TakeoverRecords` keeps in the data directory while a takeover from Docker has not ended.
 enum UnfinishedTakeovers {
-  private struct Record: Decodable { let stacks: [String] }
-
   static func check(_ faults: inout NodeFaults, in dataDirectory: String) {
-    faults.unfinishedTakeovers = stacks(in: dataDirectory)
-    faults.isTakeoverRunning = !faults.unfinishedTakeovers.isEmpty && isLocked("\(dataDirectory)/takeovers")
+    faults.unfinishedTakeovers = TakeoverFiles.stacks(.unfinished, in: dataDirectory)
+    faults.isTakeoverRunning =
+      !faults.unfinishedTakeovers.isEmpty && isLocked(TakeoverFiles.directory(in: dataDirectory))
   }
 
   /// A takeover holds a lock on the directory of the records for as long as it runs.
@@ -19,15 +19,5 @@ enum UnfinishedTakeovers {
     // A child process that is being spawned shares the descriptor, so closing is not enough.
     flock(descriptor, LOCK_UN)
     return false
-  }
-
-  static func stacks(in dataDirectory: String) -> [String] {
-    let directory = "\(dataDirectory)/takeovers"
-    let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
-    return names.filter { $0.hasSuffix(".json") }.sorted().flatMap { name in
-      let json = FileManager.default.contents(atPath: "\(directory)/\(name)") ?? Data()
-      // A record of 0.4.0 has one stack, after which its file is named.
-      return (try? JSONDecoder().decode(Record.self, from: json))?.stacks ?? [String(name.dropLast(".json".count))]
-    }
   }
 }

@@ -60,11 +60,16 @@ package struct DockerContainer: Sendable {
     return isInherited ? nil : labels[ServiceSpec.projectLabel]
   }
 
+  /// The stack of a Swarm's task. Nil for any other container, and for a task of `docker service create`.
+  package var swarmStack: String? { labels[ServiceSpec.stackLabel] }
+  /// The service of a Swarm's task; nil for any other container.
+  package var swarmService: String? { labels["com.docker.swarm.service.name"] }
+
   /// The stack that a takeover moves this container into. A `docker run` container becomes a stack with one service.
-  package var stack: String { project ?? name.lowercased().replacing(".", with: "-") }
+  package var stack: String { swarmStack ?? project ?? name.lowercased().replacing(".", with: "-") }
   /// The key of the container's service in the Compose file.
   package var service: String { project == nil ? stack : labels["com.docker.compose.service"] ?? "" }
-  package var serviceName: String { "\(stack)_\(service)" }
+  package var serviceName: String { swarmService ?? "\(stack)_\(service)" }
   package var number: Int { labels["com.docker.compose.container-number"].flatMap { Int($0) } ?? 1 }
   package var isOneOff: Bool { labels["com.docker.compose.oneoff"] == "True" }
   package var projectDirectory: String? { labels["com.docker.compose.project.working_dir"] }

@@ -33,6 +33,9 @@ package struct DockerInstallation: Sendable {
   /// Whether this user can read the daemon's files. Usually only root can.
   package var isReadable: Bool { access(root, R_OK | X_OK) == 0 }
 
+  /// Whether the daemon is a node of a Swarm, also while it is stopped. `docker swarm leave` removes the file.
+  package var isInSwarm: Bool { access("\(root)/swarm/docker-state.json", F_OK) == 0 }
+
   /// All containers that Docker's files record. While the daemon is stopped, `isRunning` is unreliable: a container
   /// marked as running may have died in a power cut, or may still run because of `live-restore`.
   package var storedContainers: [DockerContainer] { containers { _ in true } }

@@ -224,11 +224,15 @@ package struct WorkerOperations: NodeOperations {
     await volumes.directories.trash.list(withSizes: withSizes)
   }
 
-  package func surveyData(paths: [String]) async -> NodeData {
+  package func surveyData(paths: [String], dockerVolumes: [String]?) async -> NodeData {
     var data = await self.paths.survey(paths)
     data.copies += await listVolumes(nil, withSizes: false)
     data.copies += await listTrash(withSizes: false)
     data.tasks = await agent.heldTasks
+    if let dockerVolumes {
+      data.docker = await DockerSurvey.report(
+        on: dockerVolumes, paths: self.paths, dataDirectory: runtime.configuration.dataDirectory)
+    }
     return data
   }
 

@@ -243,7 +243,8 @@ struct OperationServer: Sendable {
       let mounts = try await operations.probeMounts(try MountQuery(wire: query))
       try await writer.write(.with { $0.mounts.mounts = mounts.mapValues(\.wire) })
     case .surveyData(let survey):
-      let data = try await operations.surveyData(paths: survey.paths)
+      let data = try await operations.surveyData(
+        paths: survey.paths, dockerVolumes: survey.withDocker ? survey.dockerVolumes : nil)
       try await write(data, writer)
       guard survey.withTasks, let tasks = data.tasks else { return }
       try await writer.write(.with { $0.heldTasks.ids = tasks.map(\.rawValue) })
@@ -284,18 +285,9 @@ struct OperationServer: Sendable {
     // Write in one batch, because each write wakes the connection's thread and the manager.
     try await writer.write(contentsOf: data.copies.map { copy in .with { $0.volume = copy.wire } })
     for (path, state) in data.paths {
-      try await writer.write(
-        .with {
-          $0.path.path = path
-          $0.path.state = state.wire
-          guard let usage = data.usage[path] else { return }
-          $0.path.sizeBytes = usage.bytes
-          $0.path.modifiedAt = usage.modifiedAt.wire
-          $0.path.partial = usage.isPartial
-          $0.path.files = UInt32(clamping: usage.files)
-          if let hash = usage.contentHash { $0.path.contentHash = hash }
-        })
+      try await writer.write(.with { $0.path = Warren_V1_PathReport(path, state, data.usage[path]) })
     }
+    if let docker = data.docker { try await writer.write(.with { $0.docker = docker.wire }) }
   }
 
   private static func first(_ inputs: AsyncStream<Inputs>) async throws -> Inputs {

@@ -7,6 +7,7 @@ extension RandomModel {
     .dataLeft,
     .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .fileUnreadable,
     .standby, .portYielded, .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged, .buildReplaced,
+    .leftInDocker,
     .drillHealthy, .drillStarted, .drillSkipped,
   ]
   static let operationKinds: [ClusterOperation.Kind] = [

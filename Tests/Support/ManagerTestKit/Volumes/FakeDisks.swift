@@ -155,7 +155,7 @@ final class FakeDisks: Sendable {
       disks.state.withLockedValue { $0.trash[node, default: [:]].values.map(\.copy) }
     }
 
-    func surveyData(paths: [String]) -> NodeData {
+    func surveyData(paths: [String], dockerVolumes: [String]?) -> NodeData {
       var data = NodeData()
       data.copies = listVolumes(nil, withSizes: false) + listTrash(withSizes: false)
       for path in paths { data.paths[path] = .missing }

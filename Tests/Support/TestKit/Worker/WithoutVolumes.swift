@@ -19,5 +19,5 @@ extension WithoutVolumes {
   package func trashVolume(_ volume: VolumeCopy) throws { throw refusal }
   package func restoreVolume(_ data: String) throws { throw refusal }
   package func listTrash(withSizes: Bool) -> [VolumeCopy] { [] }
-  package func surveyData(paths: [String]) -> NodeData { NodeData() }
+  package func surveyData(paths: [String], dockerVolumes: [String]?) -> NodeData { NodeData() }
 }
