@@ -25,6 +25,7 @@ package struct Machine: Sendable {
     data=${data:-/var/lib/warren}
     [ ! -e "$data/raft" ] || echo state=yes
     echo "advertised=$(grep -so '"advertiseAddress" *: *"[^"]*' "$data/settings.json" | sed 's/.*"//')"
+    echo "docker=$(ss -Hltnp 2>/dev/null | awk '/"docker/ { sub(/.*:/, "", $4); print $4 }' | xargs)"
     echo "glibc=$(getconf GNU_LIBC_VERSION | cut -d' ' -f2)"
     echo "setup=$(grep -sF "$(cksum <"$data/security/identity")" /run/warren-setup 2>/dev/null | cut -d' ' -f1)"
     [ ! -e "$data/security/identity" ] || echo "identity=$(base64 -w0 "$data/security/identity")"
@@ -59,6 +60,12 @@ package struct Machine: Sendable {
   /// The node identity that the machine's certificate states. It is read without decrypting the private key.
   package var identity: NodeIdentity? {
     facts["identity"].flatMap { Data(base64Encoded: $0) }.flatMap { NodeCredentials.claimedIdentity(inFile: Array($0)) }
+  }
+
+  /// The port on which a new manager would listen on this machine. On a node of Swarm it avoids Docker's ports.
+  func number(of port: OwnPort) -> UInt16 {
+    let taken = (facts["docker"] ?? "").split(separator: " ").compactMap { UInt16($0) }
+    return taken.contains(OwnPort.raft.port) && taken.contains(port.port) ? port.secondPort : port.port
   }
 
   /// Whether the machine already holds the state of a Warren node, even if the node's cluster is unknown.

@@ -30,12 +30,20 @@ package enum NodeFirewalls {
   ///
   /// A manager behind a NAT advertises only its private address. If a worker cannot reach that address, the host name
   /// that SSH uses for the manager is tried instead.
+  /// - Parameter known: the cluster's nodes, which say on which ports the managers listen.
   /// - Returns: the fallback addresses that the worker must use, by manager.
-  static func check(_ joiner: PlannedNode, against members: [PlannedNode]) async throws -> [NodeID: HostPort] {
+  static func check(_ joiner: PlannedNode, against members: [PlannedNode], known: [ClusterNode]) async throws
+    -> [NodeID: HostPort]
+  {
     let managers = members.filter { $0.isManager && $0.id != joiner.id }
-    let ports = joiner.isManager ? [api.port, raft.port] : [api.port]
+    let ports = joiner.isManager ? [api, raft] : [api]
+    func number(of port: OwnPort, on node: PlannedNode) -> UInt16 {
+      let address = known.first { $0.id == node.id }.flatMap { HostPort(port == api ? $0.apiAddress : $0.raftAddress) }
+      return address.flatMap { UInt16(exactly: $0.port) } ?? node.machine.number(of: port)
+    }
     func targets(_ nodes: [PlannedNode]) -> [Target] {
-      nodes.flatMap { node in ports.map { Target(node: node, host: "\(node.address)", port: $0) } }
+      nodes.flatMap { node in ports.map { Target(node: node, host: "\(node.address)", port: number(of: $0, on: node)) }
+      }
     }
     var problems: [String] = []
     var detours: [NodeID: HostPort] = [:]

@@ -87,7 +87,7 @@ package enum NodeSetup {
     let known = try await client.clusterNodes(.defaults)
     var isOutside = !given.isEmpty
     if !node.machine.isRunning || !given.isEmpty || !known.contains(where: { $0.id == node.id }) {
-      let detours = given.isEmpty ? try await NodeFirewalls.check(node, against: members) : [:]
+      let detours = given.isEmpty ? try await NodeFirewalls.check(node, against: members, known: known) : [:]
       if !detours.isEmpty { isOutside = true }
       for (manager, address) in detours.sorted(on: \.key) {
         Terminal.safeNote("Note: \(node.id) does not reach \(manager) at its own address, and uses \(address)")

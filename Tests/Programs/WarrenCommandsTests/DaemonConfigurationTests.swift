@@ -27,6 +27,14 @@ import Testing
     )
   }
 
+  @Test func `A manager that was set up beside Swarm keeps its second port, and has none to yield`() throws {
+    var stored = DaemonSettings()
+    stored.besideSwarm = [.raft]
+    let configuration = try configuration(DaemonSettings().completed(by: stored))
+    #expect(configuration.raftAddress.port == 24782 && configuration.apiAddress.port == 8080)
+    #expect(!configuration.canYield(.raft) && configuration.canYield(.api))
+  }
+
   @Test func `Metrics can be switched off`() throws {
     #expect(try configuration(DaemonSettings(metricsAddress: "off")).metricsAddress == nil)
   }

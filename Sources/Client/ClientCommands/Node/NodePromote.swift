@@ -13,8 +13,8 @@ struct NodePromote: AsyncParsableCommand {
     discussion: example(
       "warren node promote edge-3",
       note:
-        "It listens on ports 8080 and 7946; if it cannot, it stays a worker. Its containers keep running. "
-        + "The command waits until it votes."))
+        "It listens on ports 8080 and 7946 (24782 beside Swarm); if it cannot, it stays a worker. "
+        + "Its containers keep running. The command waits until it votes."))
 
   @Argument(help: "Id of the node.", completion: .nodeNames) var id: String
   @OptionGroup var options: GlobalOptions
@@ -34,7 +34,9 @@ struct NodePromote: AsyncParsableCommand {
         throw WarrenError(
           .deadlineExceeded,
           "node \(id) is to be a manager, and does not vote yet; promotion continues; check its log, and that TCP 7946 "
-            + "is open between it and the other managers, or take it back: warren node demote \(id)")
+            + "(24782 beside Swarm) is open between it and the other managers, "
+            + "or take it back: warren node demote \(id)"
+        )
       }
       let text = waiting.detach ? "✓ Node becomes a manager: \(id)\n" : "✓ Node is a manager: \(id)\n"
       try format.print(answer.node, id: id, text: text)

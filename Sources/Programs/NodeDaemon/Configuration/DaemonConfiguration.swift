@@ -62,16 +62,18 @@ struct DaemonConfiguration: Sendable {
     self.dataDirectory = dataDirectory
     self.isManager = isManager
     runsContainers = !isManager || settings.managerOnly != true
-    let raft = try HostPort(parsing: settings.bindAddress ?? "\(hostname):7946", option: "--bind-addr")
+    let raft = try HostPort(
+      parsing: settings.bindAddress ?? "\(hostname):\(settings.number(of: .raft))", option: "--bind-addr")
     raftAddress = HostPort(host: try Self.advertised(settings, raft, hostname), port: raft.port)
     raftListener = raft.listened
-    let api = try HostPort(parsing: settings.apiAddress ?? "\(hostname):8080", option: "--api-addr")
+    let api = try HostPort(
+      parsing: settings.apiAddress ?? "\(hostname):\(settings.number(of: .api))", option: "--api-addr")
     apiAddress = HostPort(host: try Self.advertised(settings, api, hostname), port: api.port)
     apiListener = api.listened
     defaultPorts = [
       settings.apiAddress == nil ? OwnPort.api : nil, settings.bindAddress == nil ? .raft : nil,
       settings.metricsAddress == nil ? .metrics : nil, settings.meshPort == nil ? .mesh : nil,
-    ].compactMap(\.self)
+    ].compactMap(\.self).filter { settings.number(of: $0) == $0.port }
     raftProfile = settings.raftProfile ?? "lan"
     raftTiming = raftProfile == "wan" ? .wan : .lan
     nodeDownAfter = .seconds(settings.nodeDownSeconds ?? 10)

@@ -26,6 +26,8 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
   package var keepsUsageHistory: Bool?
   /// The manager addresses that were passed to this worker, as `host:port`.
   var managers: [String]?
+  /// The listeners that stay on their second port, because Swarm had their default port when the manager was set up.
+  var besideSwarm: [OwnPort.Use]?
   /// Whether the node was promoted or demoted. If so, its original command line starts it in the new role.
   var changedRole: Bool?
   /// The hash of the join token that the node was last started with. It lets the node restart with the same token even
@@ -48,7 +50,8 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
       raftProfile: raftProfile ?? earlier.raftProfile, nodeDownSeconds: nodeDownSeconds ?? earlier.nodeDownSeconds,
       drainsOnStop: drainsOnStop ?? earlier.drainsOnStop, logDriver: logDriver ?? earlier.logDriver,
       keepsUsageHistory: keepsUsageHistory ?? earlier.keepsUsageHistory,
-      managers: managers ?? earlier.managers, changedRole: changedRole ?? earlier.changedRole,
+      managers: managers ?? earlier.managers, besideSwarm: besideSwarm ?? earlier.besideSwarm,
+      changedRole: changedRole ?? earlier.changedRole,
       joined: joined ?? earlier.joined)
   }
 }

@@ -21,7 +21,10 @@ package enum Doctor {
     // If the user cannot read the data directory, check the default settings. A check reports that root is needed.
     let stored = try? DataDirectory(dataDir).settings()
     var settings = said.completed(by: stored ?? DaemonSettings())
-    if stored == nil { settings.chooseSubnet() }
+    if stored == nil {
+      settings.chooseSubnet()
+      settings.avoidPortsOfSwarm()
+    }
     let daemon = try DaemonConfiguration(nodeID: "doctor", dataDirectory: dataDir, settings: settings)
     let ports = daemon.metricsAddress.map { configured in
       let address = daemon.current(configured, of: .metrics)

@@ -34,7 +34,10 @@ struct Promotion {
   }
 
   private func checkStart() throws {
-    try configuration.checkManagerListeners()
+    var settings = try directory.settings() ?? DaemonSettings()
+    settings.avoidPortsOfSwarm()
+    try DaemonConfiguration(nodeID: configuration.nodeID, dataDirectory: directory.path, settings: settings)
+      .checkManagerListeners()
     try configuration.checkSocket()
     try DiskRoom.check(configuration.dataDirectory)
   }

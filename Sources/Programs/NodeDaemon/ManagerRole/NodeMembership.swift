@@ -35,6 +35,7 @@ struct NodeMembership: Sendable {
     let earlier = exists || isPrepared ? try directory.settings() : nil
     var settings = options.settings.completed(by: earlier ?? DaemonSettings())
     if !exists, !isPrepared { settings.chooseSubnet(beside: options.clusterRange) }
+    if !exists { settings.avoidPortsOfSwarm() }
     if case .join(_, let token?) = purpose { settings.joined = token.hash.rawValue }
     // The options are validated before anything is created, so that bad options change nothing.
     let configured = { try DaemonConfiguration(nodeID: $0, dataDirectory: directory.path, settings: $1) }

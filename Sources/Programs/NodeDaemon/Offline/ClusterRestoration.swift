@@ -44,6 +44,7 @@ package struct ClusterRestoration: Sendable {
       settings = settings.completed(by: try directory.settings() ?? DaemonSettings())
       settings.changedRole = true
     }
+    settings.avoidPortsOfSwarm()
     let nodeID = try worker ?? DaemonConfiguration.nodeID(options.nodeID)
     let configuration = try DaemonConfiguration(nodeID: nodeID, dataDirectory: directory.path, settings: settings)
     if let taken = before.node(nodeID), !taken.isManager, expectsWorkers, worker == nil {
