@@ -115,6 +115,11 @@ package struct Deployment {
     where !wire.intent.hasScope || wire.intent.scope.names.contains(spec.name) {
       Terminal.warnings(spec.warnings(among: nodes))
     }
+    if request.comparesWithSwarm, paths.set.hasSwarmKeys, plan.preview.effects.allSatisfy({ $0 == .created }),
+      !plan.preview.effects.isEmpty
+    {
+      Terminal.notes(paths.set.differencesFromSwarm)
+    }
     let orphans = plan.findings.filter { $0.kind == .orphaned }.map(\.object.name).joined(separator: ", ")
     if request.reportsOrphans, !wire.stack.isEmpty, !orphans.isEmpty {
       let flag = request.intent.hasScope ? "--remove-orphans" : "--prune"

@@ -19,6 +19,8 @@ package struct DeployRequest {
   package var reportsOrphans = true
   /// Whether to deploy even if Docker has the same project, or its data.
   package var ignoresDocker = false
+  /// Whether a stack's first deploy says how its files differ from what they mean to Swarm.
+  package var comparesWithSwarm = true
   /// The images that were built, by service.
   package var images: [String: String] = [:]
   /// The services that have `build`, but run the image that their `image` key names, because that is the newer one.

@@ -10,6 +10,8 @@ extension SourceFiles {
     var message = Warren_V1_ProjectFiles()
     message.composeFiles = composeFiles.prefix(32).map(name)
     message.envFiles = environmentFiles.prefix(32).map(name)
+    message.machine = Self.hostname
+    message.directory = directory
     message.profiles = Array(profiles.prefix(32))
     var room = ClusterStack.mostFileBytes
     for (path, data) in files {
@@ -28,6 +30,12 @@ extension SourceFiles {
         })
     }
     return message
+  }
+
+  /// Unlike `ProcessInfo.hostName`, this asks no name server.
+  private static var hostname: String {
+    var buffer = [CChar](repeating: 0, count: 256)
+    return gethostname(&buffer, 255) == 0 ? String(nulTerminated: buffer) : ""
   }
 
   private func name(of path: String) -> String {

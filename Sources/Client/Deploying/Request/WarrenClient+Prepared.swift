@@ -42,6 +42,21 @@ extension ServiceSpec {
         ? "no node has the device \(device), so the privileged container starts without it"
         : "not every node has the device \(device), and on the others the privileged container starts without it"
     }
-    return (notes + devices).map { "service \(name): \($0)" }
+    return (notes + devices + nearMisses(among: workers)).map { "service \(name): \($0)" }
+  }
+
+  /// The constraints that miss a node's label only by its case. Swarm ignores the case of a label's value.
+  private func nearMisses(among nodes: [ClusterNode]) -> [String] {
+    task.placement.constraints.compactMap { try? Constraint(parsing: $0) }.compactMap { constraint in
+      guard case .label(let name) = constraint.key else { return nil }
+      let wanted = "\(name)=\(constraint.value)"
+      for node in nodes where node.labels[name] != constraint.value {
+        let labels = node.labels.map { "\($0)=\($1)" }
+        guard let label = labels.sorted().first(where: { $0.lowercased() == wanted.lowercased() }) else { continue }
+        return "the constraint \(constraint) differs from the label \(label) of node \(node.id) only in case, "
+          + "which counts in Warren; write them alike"
+      }
+      return nil
+    }
   }
 }

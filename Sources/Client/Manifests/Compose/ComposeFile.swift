@@ -94,6 +94,10 @@ struct ComposeFile {
       declared.spec.task.container.labels.merge(reading.set.labels) { $1 }
       if reading.set.stack == nil, let statedName { declared.spec.labels[ServiceSpec.projectLabel] = statedName }
       declared.spec.expandLabelTemplates()
+      if reading.isStack, let entry = entries[service.key] {
+        declared.swarm = try SwarmReading(entry, declared.spec.task)
+        SwarmReading.warnOfCronjob(declared.spec, in: entry, reading)
+      }
       reading.set.services.append(declared)
     }
   }

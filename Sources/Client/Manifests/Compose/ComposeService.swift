@@ -90,10 +90,14 @@ struct ComposeService {
     }
     volumes = volumes.keepingLast { $0.mount.target }
     options.dockerAPIPaths = volumes.filter(isSocket).map(\.mount.target)
+    let tool = SocketTool(image: spec.task.container.image)
+    if !spec.task.usesDockerAPI, let tool, case .worksBeside(let command) = tool.verdict {
+      reading.note(service, "runs \(tool.name), whose feature Warren has too: '\(command)'")
+    }
     guard spec.task.usesDockerAPI, let value = try service.field("volumes") else { return }
     volumes.removeAll(where: isSocket)
     let subject = "gets Warren's read-only Docker API for docker.sock"
-    guard let tool = SocketTool(image: spec.task.container.image) else {
+    guard let tool else {
       return reading.note(value, "\(subject); x-warren-host-socket: true mounts the node's own")
     }
     if let problem = tool.problem(readsLogs: options.readsDockerLogs) {

@@ -15,6 +15,7 @@ package struct DeclaredService {
   package var takesAnyGPUVendor = false
   /// Whether the replicas are from `deploy.replicas`, as in a file for Swarm, which spreads them over the nodes.
   package var spreadsReplicas = false
+  package var swarm = SwarmReading()
   /// The project of the service's Compose file; nil for a native file.
   var project: ComposeProject?
   /// Maps a mount's target to its source as written, for each source that begins with `~/`.

@@ -146,6 +146,9 @@ package struct Deploy: Sendable {
     }
     try intent?.finish(&outcome, in: &transaction, now: context.now)
     if let stack, let files = intent?.wire.files {
+      if let finding = ProjectFiles.replacement(by: files, of: self, in: transaction, context) {
+        outcome.findings.append(finding)
+      }
       try ProjectFiles.keep(files, ofStack: stack, sealer: context.sealer, in: &transaction)
     }
     if let stack, let intent, isByAdministrator, intent.coversAllServices {

@@ -60,6 +60,8 @@ struct DockerRemovalTests {
         case .needsLogs: "needs `docker_logs`"
         case .builtIn(let command): "use `\(command)`"
         case .needsDocker: "needs Docker"
+        case .needsOwnDocker: "needs [a Docker of its own]"
+        case .worksBeside(let command): "needs no socket; or use `\(command)`"
         }
       #expect(rows.contains { $0.hasPrefix("| \(tool.name) | \(verdict)") }, "\(tool.name)")
     }
