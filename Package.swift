@@ -371,9 +371,9 @@ let package = Package(
     library(
       "Client/Takeover",
       [
-        "ClientKit", "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "Deploying", "Manifests", "OCI",
-        "ProgramSupport", "WarrenAPI", "WarrenProto",
-        .lifecycle, .nioCore, .protobuf, .systemPackage, .yams,
+        "ClientKit", "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "Deploying", "Machines",
+        "Manifests", "OCI", "ProgramSupport", "WarrenAPI", "WarrenProto",
+        .grpc, .lifecycle, .nioCore, .protobuf, .systemPackage, .yams,
       ],
       small),
     library(

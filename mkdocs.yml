@@ -10,6 +10,7 @@ nav:
       - start/install.md
       - start/tutorial.md
       - start/from-docker.md
+      - start/from-swarm.md
       - start/concepts.md
       - start/guarantees.md
   - Guides:

@@ -31,7 +31,7 @@ case $system in
     ;;
   debian-13)
     on_node="install limits apparmor signals takeover reboot"
-    on_fresh_disk="tutorial unprivileged"
+    on_fresh_disk="tutorial unprivileged swarm"
     ;;
   debian-13-arm64)
     architecture=arm64

@@ -24,14 +24,16 @@ struct AddressChange {
 
   /// - Parameter range: the cluster's address range.
   init(of projects: [DockerProject], in server: DockerServer, to range: IPv4Subnet) {
-    // Only bridges count: a macvlan's addresses belong to the LAN.
-    let bridges = server.networks.filter { $0.value["Driver"].text == "bridge" }.sorted(on: \.key)
+    // Only bridges and overlays count: a macvlan's addresses belong to the LAN.
+    let bridges = server.networks.filter { ["bridge", "overlay"].contains($0.value["Driver"].text) }.sorted(on: \.key)
     let pools = bridges.flatMap { name, network in
       network["IPAM"]["Config"].items.compactMap { pool in
         (try? IPv4Subnet(pool["Subnet"].text)).map { (network: name, subnet: $0, gateway: pool["Gateway"].text) }
       }
     }
-    let used = Set(projects.flatMap(\.containers).flatMap(\.networks))
+    let declared = projects.flatMap(\.documents.services).flatMap(\.spec.task.networks).map(\.name)
+    let overlays = declared.filter { server.networks[$0]?["Driver"].text == "overlay" }
+    let used = Set(projects.flatMap(\.containers).flatMap(\.networks) + overlays)
     self.range = range
     subnets = pools.map(\.subnet)
     ownSubnets = pools.filter { used.contains($0.network) }.map(\.subnet).sorted(on: \.network)

@@ -19,6 +19,7 @@ struct DeployPreview {
     // These objects do not count as missing, because the takeover creates them before it deploys.
     let planned =
       plan.volumes.map { ObjectName(.volume, $0.record.name) } + plan.networks.map { ObjectName(.network, $0.name) }
+      + (plan.swarm?.secrets.keys.sorted() ?? [])
     for project in plan.projects {
       var request = project.request(after: record)
       for index in request.documents.services.indices { prepare(&request.documents.services[index].spec, of: project) }
@@ -26,17 +27,29 @@ struct DeployPreview {
       do {
         let findings = try await deployment.findings(about: request)
         let missing = findings.filter {
-          let isMissing = $0.kind == .missingExternal || $0.kind == .leftInDocker && $0.object.kind == .volume
-          return isMissing && !planned.contains($0.object)
+          // That Swarm runs the stack is no obstacle to taking it from Swarm.
+          let isLeft = $0.kind == .leftInDocker && ($0.object.kind == .volume || plan.swarm == nil)
+          return (isLeft || $0.kind == .missingExternal) && !planned.contains($0.object)
         }
         result.obstacles += (missing + findings.filter { $0.kind == .unplaceable }).map(\.text)
         result.warnings += findings.filter { $0.kind == .portTaken }.map(\.text)
+        if plan.swarm != nil { result.warnings += Self.warnings(aboutData: findings, of: request) }
         result.warnings += request.documents.services.flatMap { $0.spec.warnings(among: deployment.nodes) }
       } catch let error as WarrenError where Self.refusals.contains(error.code) {
         result.obstacles.append("the deploy of \(project.project.name) would be refused: \(error.message)")
       }
     }
     return result
+  }
+
+  /// Says where Warren treats data differently than Swarm, which starts a task on any node, with or without its data.
+  private static func warnings(aboutData findings: [Finding], of request: DeployRequest) -> [String] {
+    let unprotected = request.documents.services.map(\.spec).filter { $0.standbys.isEmpty && $0.defaultStandby == nil }
+    return findings.filter { $0.isAboutData && $0.severity == .warning }.map { finding in
+      let advisesFailover = finding.kind == .standby && unprotected.contains { $0.name == finding.object.name }
+      let cost = "; with that it is stopped while its node reaches neither the leader nor the standby's node"
+      return finding.text + (advisesFailover ? cost : "")
+    }
   }
 
   /// The services that reserve memory or CPUs, reduced to the settings that decide whether they fit on the nodes.
@@ -50,7 +63,7 @@ struct DeployPreview {
         spec.mode = full.mode
         spec.task.reservations = full.task.reservations
         spec.task.placement = full.task.placement
-        if !full.task.writtenPaths.isEmpty { pin(&spec) }
+        if plan.swarm == nil, !full.task.writtenPaths.isEmpty { pin(&spec) }
         return spec
       }
     }
@@ -63,6 +76,10 @@ struct DeployPreview {
   private func prepare(_ spec: inout ServiceSpec, of project: ProjectPlan) {
     // Give a stopped service no replicas, so that it does not compete with the others for ports and memory.
     if project.stoppedServices.contains(spec.name) { spec.mode = .replicated(replicas: 0) }
+    if let constraints = plan.swarm?.constraints[spec.name] {
+      spec.task.placement.constraints = constraints
+      return
+    }
     let names = spec.task.namedVolumes.map(\.source)
     let hasCopy = plan.volumes.filter { $0.source != nil }.map(\.record).contains {
       names.contains($0.name) || $0.owner.serviceName == spec.name

@@ -3,16 +3,24 @@ import ClusterModel
 import Foundation
 import ProgramSupport
 
-/// Runs Docker's own command line against the daemon of this machine, whatever context the user has chosen.
+/// Runs Docker's own command line against the daemon of one machine, whatever context the user has chosen.
 struct DockerClient: Sendable {
   let socket: String
-  private let root: String
+  let root: String
+  /// The daemon's machine. The methods that read or write files work only if it is this one.
+  var machine = TakeoverHost.local
 
   /// Fails unless Docker's daemon is running.
   init?(_ installation: DockerInstallation) {
     guard let socket = installation.socket else { return nil }
     self.socket = socket
     root = installation.root
+  }
+
+  init(on machine: TakeoverHost, root: String = "") {
+    socket = "/run/docker.sock"
+    self.root = root
+    self.machine = machine
   }
 
   /// The full path of `docker`, for commands that the user is told to run. Plain `docker` may be a link to Warren.
@@ -46,13 +54,17 @@ struct DockerClient: Sendable {
     server.details = (details + images).indexed { $0["Id"].text }
     let networks = try await lines(["network", "ls", "--quiet", "--no-trunc"], to: "list Docker's networks")
     server.networks = try await objects("network", networks).indexed { $0["Name"].text }
-    let info = try DockerObject(json: try await run(["info", "--format", "{{json .}}"], to: "ask Docker about itself"))
+    let info = try await info()
     let supports = [
       "MemoryLimit": "mem_limit", "CpuCfsQuota": "cpus", "CPUShares": "cpu_shares", "PidsLimit": "pids_limit",
     ]
     server.discardedLimits = Set(supports.filter { !info[$0.key].flag }.values)
     server.info = info
     return server
+  }
+
+  func info() async throws -> DockerObject {
+    try DockerObject(json: try await run(["info", "--format", "{{json .}}"], to: "ask Docker about itself"))
   }
 
   func containers() async throws -> [DockerContainer] {
@@ -108,12 +120,11 @@ struct DockerClient: Sendable {
 
   @discardableResult
   func run(_ arguments: [String], tolerating: Set<Int32> = [], to what: String) async throws -> [UInt8] {
-    try await LocalProgram.output("docker", host + arguments, tolerating: tolerating, to: what)
+    try await machine.output("docker", host + arguments, tolerating: tolerating, to: what)
   }
 
-  private func lines(_ arguments: [String], tolerating: Set<Int32> = [], to what: String) async throws -> [String] {
-    let output = try await run(arguments, tolerating: tolerating, to: what)
-    return String(decoding: output, as: UTF8.self).split(separator: "\n").map(String.init)
+  func lines(_ arguments: [String], tolerating: Set<Int32> = [], to what: String) async throws -> [String] {
+    try await machine.lines("docker", host + arguments, tolerating: tolerating, to: what)
   }
 
   private func containerIDs() async throws -> [String] {

@@ -37,12 +37,12 @@ package enum DockerGuard {
       throw DockerServer.refusal(ofSwarmStack: name)
     }
     // Swarm's volumes may be on any node, so only the leader can say where its data is.
-    if installations.contains(where: \.isInSwarm), nodes.managersSupport(.survival) {
-      projects = projects.map(\.withoutSwarm)
+    if nodes.managersSupport(.survival) {
+      projects = projects.map { $0.withoutSwarm(isInSwarm: installations.contains(where: \.isInSwarm)) }
     }
     if projects.isEmpty { return }
     let own = try await volumesWithData(on: node, client, options)
-    let wasTakenOver = (try? TakeoverRecords(on: node).finished())?.contains { $0.stacks.contains(name) } ?? false
+    let wasTakenOver = TakeoverFiles.stacks(.finished, in: node.description.dataDirectory).contains(name)
     let conflicts = projects.flatMap { $0.conflicts(with: own, wasTakenOver: wasTakenOver) }
     if conflicts.isEmpty { return }
     throw WarrenError(
@@ -54,7 +54,7 @@ package enum DockerGuard {
   private static func isUnfinished(
     _ stack: String, on node: ClusterNode, for request: DeployRequest, _ client: WarrenClient, _ options: ClientSettings
   ) async throws -> Bool {
-    if try TakeoverRecords(on: node).unfinished().contains(where: { $0.stacks.contains(stack) }) { return true }
+    if try await TakeoverRecords(on: node).unfinished().contains(where: { $0.stacks.contains(stack) }) { return true }
     // Other users depend on the node's report. The leader cannot tell their deploys from the takeover's own. Once the
     // stack exists, its copies are whole.
     let isReported = node.faults?.unfinishedTakeovers.contains(stack) == true

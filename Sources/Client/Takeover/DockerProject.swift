@@ -13,12 +13,16 @@ struct DockerProject {
   /// Docker's containers of the project's services.
   var containers: [DockerContainer] { server.containers(of: name) }
 
-  /// The project without Swarm's tasks, and without the volumes that no other container or Compose project has.
-  var withoutSwarm: DockerProject {
+  /// The project without Swarm's containers and volumes. On a node of Swarm, those are all volumes that no other
+  /// container or Compose project has.
+  func withoutSwarm(isInSwarm: Bool) -> DockerProject {
     var rest = server
     rest.containers.removeAll { $0.swarmStack != nil }
-    let mounted = Set(rest.containers.flatMap(\.mounts).compactMap(\.volume))
-    rest.volumes.removeAll { !mounted.contains($0.name) && $0.labels?[ServiceSpec.projectLabel] == nil }
+    let mounted = [rest, server].map { Set($0.containers.flatMap(\.mounts).compactMap(\.volume)) }
+    rest.volumes.removeAll { volume in
+      if mounted[0].contains(volume.name) || volume.labels?[ServiceSpec.projectLabel] != nil { return false }
+      return isInSwarm || mounted[1].contains(volume.name) || volume.labels?[ServiceSpec.stackLabel] != nil
+    }
     return DockerProject(name: name, documents: documents, server: rest)
   }
 

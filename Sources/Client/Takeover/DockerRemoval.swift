@@ -37,7 +37,7 @@ package struct DockerRemoval {
     let yes =
       ["\(question) Yes, but that ends 'warren takeover --undo'."] + builds
       + ["Not checked: scripts and cron jobs that run docker. 'warren docker' takes most of their commands."]
-    return isDryRun ? yes : yes + (await removal())
+    return isDryRun ? yes : yes + (await Self.removal(on: .local))
   }
 
   /// - Returns: what needs Docker, and the services that run a build whose Compose files were not found.
@@ -53,11 +53,14 @@ package struct DockerRemoval {
     let specs = (deployed + declared.map(\.spec).filter { !stacks.contains($0.stack ?? "") }).distinct(by: \.name)
     let unread = deployed.filter { BuildName($0.task.container.image) != nil }.map(\.name)
       .filter { name in !declared.contains { $0.spec.name == name && $0.build != nil } }
-    let records = try site.records.finished()
+    let records = try await site.records.finished()
     // A project whose stack was deleted after its takeover is not wanted any more.
     let left = known.subtracting(moved).subtracting(records.flatMap(\.stacks)).sorted()
     var reasons = left.map {
       "\($0) is stopped, and only Docker has it; run 'warren takeover \($0)', or remove its containers"
+    }
+    if server.containers.contains(where: { $0.swarmService != nil && $0.isRunning }) {
+      reasons.append("Swarm runs tasks on this machine; move them with 'warren takeover --swarm'")
     }
     reasons += try await volumesLeft(in: server, of: known.union(records.flatMap(\.stacks)))
     let writers = try await refusedWriters()
@@ -130,10 +133,10 @@ package struct DockerRemoval {
   }
 
   /// Docker's own instructions also remove containerd, and so would `apt-get autoremove`.
-  private func removal() async -> [String] {
+  static func removal(on host: TakeoverHost) async -> [String] {
     let arguments =
       ["--show", "--showformat=${Package} ${db:Status-Status}\\n"] + Self.dockerPackages + Self.runtimePackages
-    let output = try? await LocalProgram.output("dpkg-query", arguments, tolerating: [1], to: "list the packages")
+    let output = try? await host.output("dpkg-query", arguments, tolerating: [1], to: "list the packages")
     let lines = String(decoding: output ?? [], as: UTF8.self).split(separator: "\n")
     let installed = { (packages: [String]) in
       packages.filter { lines.contains("\($0) installed") }.joined(separator: " ")

@@ -15,6 +15,10 @@ struct ProjectPlan {
     /// The volume's description in messages.
     let title: String
     let dockerName: String
+    /// The node of Swarm that has the volume; nil for this machine.
+    var node: NodeID?
+    /// Whether the volume has options that any node can mount.
+    var isOnAnyNode = false
     var bytes: Int64 = 0
   }
 
@@ -32,12 +36,12 @@ struct ProjectPlan {
 
   let source: ProjectSource
   let project: DockerProject
-  private(set) var volumes: [Volume] = []
+  var volumes: [Volume] = []
   var images: [Image] = []
   private(set) var containers: [TakeoverRecord.Container] = []
   /// The services that are not running in Docker. `failingServices` has the unhealthy or restarting services.
-  private(set) var stoppedServices: Set<String> = []
-  private(set) var failingServices: [String: DockerContainer.Health] = [:]
+  var stoppedServices: Set<String> = []
+  var failingServices: [String: DockerContainer.Health] = [:]
   var findings = TakeoverFindings()
 
   private var documents: DocumentSet { project.documents }
@@ -62,6 +66,12 @@ struct ProjectPlan {
     }
   }
 
+  /// An empty plan for a stack of Swarm, which `SwarmPlanner` fills in.
+  init(ofSwarm source: ProjectSource) {
+    self.source = source
+    project = DockerProject(name: source.stack, documents: source.request.documents, server: DockerServer())
+  }
+
   /// Returns a deploy request adjusted to match what Docker runs. Later deploys use the files without adjustments.
   func request(after record: TakeoverRecord) -> DeployRequest {
     var request = source.request
@@ -70,10 +80,12 @@ struct ProjectPlan {
     // Pull only missing images, so that nodes do not query a registry for an image that was copied from Docker.
     request.intent.pullMissing = true
     request.intent.startExited = false
+    // The leader lets the takeover deploy from the node of its record, but a Swarm's is run from anywhere.
+    request.intent.ignoreDocker = record.swarm != nil
     for (index, service) in documents.services.enumerated() {
       var spec = service.spec
       let renamed = record.renamedImages[project.name]?.first { $0.key.isSameImage(as: service.image) }
-      spec.task.container.image = renamed?.value ?? service.image
+      spec.task.container.image = record.swarm?.images[spec.name] ?? renamed?.value ?? service.image
       if service.statedPullPolicy == "always" { spec.task.container.options.pullPolicy = .missing }
       if let replicas = spec.mode.replicas {
         spec.mode = .replicated(replicas: max(replicas, project.containers(of: service).count))
@@ -102,7 +114,8 @@ struct ProjectPlan {
     let name = container.name
     if let service = container.swarmService {
       findings.obstacles.append(
-        "\(name) is a task of Swarm's service \(service); put that into a stack, and move it with 'warren takeover --swarm'"
+        "\(name) is a task of Swarm's service \(service); put that into a stack, "
+          + "and move it with 'warren takeover --swarm'"
       )
     } else if container.isOneOff {
       guard container.isActive else { return }
@@ -216,20 +229,25 @@ struct ProjectPlan {
     }
   }
 
-  private mutating func add(_ volume: DockerVolume, at target: String, of spec: ServiceSpec, slot: Int, title: String) {
+  mutating func add(
+    _ volume: DockerVolume, at target: String, of spec: ServiceSpec, slot: Int, title: String, on node: NodeID? = nil
+  ) {
     var record = Warren_V1_CreateVolumeRequest()
     record.name = "\(spec.name).\(slot)-\(volume.name.prefix(12))"
     record.owner.serviceName = spec.name
     record.owner.slot = UInt32(slot)
     record.owner.target = target.normalisedPath
-    volumes.append(Volume(record: record, source: volume.mountpoint, title: title, dockerName: volume.name))
+    volumes.append(Volume(record: record, source: volume.mountpoint, title: title, dockerName: volume.name, node: node))
   }
 
-  private mutating func add(_ volume: DockerVolume) {
+  /// - Parameters:
+  ///   - name: its name in Warren, if that is not Docker's.
+  ///   - isOnAnyNode: whether its options lead to the same data on every node, or to none that has to be kept.
+  mutating func add(_ volume: DockerVolume, as name: String? = nil, on node: NodeID? = nil, isOnAnyNode: Bool = false) {
     let declared = documents.volumes.first { $0.name == volume.name }
-    let title = "volume \(volume.name)"
+    let title = "volume \(volume.name)\(isOnAnyNode ? "" : node.map { " on \($0)" } ?? "")"
     var record = Warren_V1_CreateVolumeRequest()
-    record.name = volume.name
+    record.name = name ?? volume.name
     record.labels = declared?.labels ?? [:]
     record.options = volume.options ?? [:]
     if volume.driver != "local" {
@@ -240,7 +258,10 @@ struct ProjectPlan {
     }
     record.options = declared?.options.values ?? record.options
     let source = record.options.isEmpty ? volume.mountpoint : nil
-    volumes.append(Volume(record: record, source: source, title: title, dockerName: volume.name))
+    volumes.append(
+      Volume(
+        record: record, source: source, title: title, dockerName: volume.name, node: node,
+        isOnAnyNode: isOnAnyNode || VolumeOptions(record.options).isShared))
   }
 
   /// Warns of changed files outside the volumes. `changed` comes from `docker diff`, and includes parent directories.

@@ -65,6 +65,14 @@ extension ProjectSource {
     self.init(request: DeployRequest(documents: reading.documents), foreignHome: reading.foreignHome)
   }
 
+  /// Reads the files of a Swarm's stack. Like Swarm, the takeover runs their images, and builds nothing.
+  package init(ofSwarm stack: String, files: [String]) throws {
+    self.init(
+      request: DeployRequest(documents: try DocumentReader.system.readStack(stack, from: ApplyFiles.read(files))))
+    request.comparesWithSwarm = false
+    for index in request.documents.services.indices { request.documents.services[index].build = nil }
+  }
+
   /// Reads the files again if Docker's containers were created by a user with a different home directory.
   func readAsItsOwner(in server: DockerServer) -> ProjectSource {
     let files = request.documents.sourceFiles

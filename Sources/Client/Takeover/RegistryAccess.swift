@@ -94,6 +94,15 @@ struct RegistryAccess {
     }
   }
 
+  /// Does the same on another machine.
+  func write(on host: TakeoverHost) async throws {
+    for file in files {
+      try await host.script(
+        #"[ -e "$1" ] || { mkdir -p "${1%/*}"; cat >"$1.new"; mv "$1.new" "$1"; }"#, [file.path], input: file.text,
+        to: "write \(file.path)")
+    }
+  }
+
   private var missingFiles: [HostsFile] { files.filter { !$0.path.isExistingPath } }
 
   private mutating func add(_ text: String, for registry: String, purpose: String) {

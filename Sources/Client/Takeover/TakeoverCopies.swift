@@ -77,7 +77,7 @@ struct TakeoverCopies {
   func create(_ planned: ProjectPlan.Volume) async throws -> VolumeSync? {
     var request = planned.record
     request.requestID = newRequestID()
-    if !VolumeOptions(request.options).isShared { request.nodeID = site.node.id.rawValue }
+    if !planned.isOnAnyNode { request.nodeID = (planned.node ?? site.node.id).rawValue }
     var volume: Warren_V1_Volume
     if let made = try await client.volumesIfAny(options.callOptions).first(where: { $0.name == request.name }) {
       volume = made
@@ -88,13 +88,16 @@ struct TakeoverCopies {
     guard let source = planned.source else { return nil }
     if !volume.hasData_p {
       // Only the node creates a volume's directory, so import an empty archive to make it do so.
-      let empty = "\(site.scratch)/empty.tar"
-      try await LocalProgram.output(
-        "tar", ["-cf", empty, "--no-recursion", "-C", source, "."], to: "read \(planned.title)")
-      let order = Warren_V1_ImportVolumeRequest.with { $0.name = planned.record.name }
-      volume = try await client.importVolume(order, from: try ArchiveFile(empty), options.streamOptions).volume
+      volume = try await LocalProgram.withTemporaryDirectory { directory in
+        let empty = "\(directory)/empty.tar"
+        let arguments = ["-cf", empty, "--no-recursion", "-C", directory, "."]
+        try await LocalProgram.output("tar", arguments, to: "create \(planned.title)")
+        let order = Warren_V1_ImportVolumeRequest.with { $0.name = planned.record.name }
+        return try await client.importVolume(order, from: try ArchiveFile(empty), options.streamOptions).volume
+      }
     }
-    return VolumeSync(source: source, destination: try site.directory(of: volume), title: planned.title)
+    let destination = try site.directory(of: volume, on: planned.node)
+    return try site.sync(planned.title, from: source, to: destination, on: planned.node)
   }
 
   func create(_ network: Warren_V1_CreateNetworkRequest) async throws {

@@ -32,6 +32,8 @@ struct TakeoverPlan {
   /// The plan's line about how the containers' addresses change.
   var addressLine: String?
   let server: DockerServer
+  /// Nil unless the stacks come from Swarm. `server` then has only their networks.
+  var swarm: SwarmPlan?
 
   var containers: [TakeoverRecord.Container] { projects.flatMap(\.containers) }
   var stacks: [String] { projects.map(\.project.name) }
@@ -58,7 +60,7 @@ struct TakeoverPlan {
   }
 
   private mutating func add(_ volume: ProjectPlan.Volume, own: [Warren_V1_Volume]) {
-    if let first = volumes.first(where: { $0.dockerName == volume.dockerName }) {
+    if let first = volumes.first(where: { $0.dockerName == volume.dockerName && $0.node == volume.node }) {
       guard first.record.name != volume.record.name else { return }
       return findings.obstacles.append(
         "\(first.title) and \(volume.title) are one anonymous volume; use a named volume for both")
@@ -67,10 +69,16 @@ struct TakeoverPlan {
     let taken = own.first {
       $0.name.lowercased() == volume.record.name.lowercased()
         || $0.isAnonymous(of: owner.serviceName, at: owner.target) && $0.hasOwner && $0.owner.slot == owner.slot
+          && (owner.slot > 0 || volume.node?.rawValue ?? $0.nodeID == $0.nodeID)
     }
     guard let taken else { return volumes.append(volume) }
     if volume.source == nil { return }
-    if taken.services.isEmpty {
+    if volume.node != nil {
+      findings.obstacles.append(
+        "Warren has \(taken.name) already, so \(volume.title) cannot be copied; "
+          + "run 'warren volume delete \(taken.name)'"
+      )
+    } else if taken.services.isEmpty {
       findings.obstacles.append(
         "Warren has \(volume.title) already; to keep that data, stop Docker's containers and run "
           + "'warren compose up -d --ignore-docker'; to take Docker's, run 'warren volume delete \(taken.name)'")
@@ -150,9 +158,13 @@ struct TakeoverPlan {
     }
     let names = containers.map(\.name).joined(separator: ", ")
     let stop = containers.isEmpty ? [] : ["stop Docker's \(names), and set the restart policy to 'no'"]
-    return files + images + data + paths.map { "use \($0) where it is" }
-      + networks.map { "use or create network \($0.name)" } + stop + projects.flatMap(\.deployLines)
-      + [addressLine].compactMap(\.self)
+    let inPlace = paths.map { "use \($0) where it is\(swarm?.place(of: $0) ?? "")" }
+    let steps = [
+      files, images, swarm?.preparationLines ?? [], data, inPlace, networks.map { "use or create network \($0.name)" },
+      swarm?.stopLines ?? stop, projects.flatMap(\.deployLines), swarm?.portLines ?? [],
+      [addressLine].compactMap(\.self),
+    ]
+    return steps.flatMap(\.self)
   }
 }
 

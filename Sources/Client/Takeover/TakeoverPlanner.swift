@@ -9,8 +9,8 @@ import WarrenProto
 struct TakeoverPlanner {
   private let site: TakeoverSite
   private let flag: InterruptFlag
-  /// The disk space that the earlier plans of this run need.
-  private var reservedBytes: Int64 = 0
+  /// The disk space that the earlier plans of this run need, by the node of their volumes.
+  private var reservedBytes: [NodeID?: Int64] = [:]
   /// The services in this run's earlier plans that reserve memory or CPUs.
   private var reserving: [ServiceSpec] = []
 
@@ -41,23 +41,50 @@ struct TakeoverPlanner {
       plan.findings.obstacles.append(
         "Docker shifts the owners of files (userns-remap, or rootless); move the volumes with 'warren volume import'")
     }
+    try await examine(&plan, after: record, made: made)
+    return plan
+  }
+
+  /// Plans the move of stacks from Swarm.
+  /// - Parameter record: the record of this run, or of an earlier run that it resumes.
+  mutating func plan(_ sources: [ProjectSource], in state: SwarmState, after record: TakeoverRecord) async throws
+    -> TakeoverPlan
+  {
+    let all = try await site.volumes()
+    let made = record.copies(among: all)
+    var planner = SwarmPlanner(state, at: site, own: all.filter { !made.contains($0) })
+    planner.copiedSecrets = record.swarm?.secrets.map(\.name) ?? []
+    var plan = try await planner.plan(sources)
+    // A cluster cannot judge a deploy whose data the plan has not found.
+    if plan.findings.obstacles.isEmpty { try await examine(&plan, after: record, made: made) }
+    return plan
+  }
+
+  /// Checks the addresses, the placement and the disks.
+  /// - Parameter made: the volumes that an earlier run has created.
+  private mutating func examine(
+    _ plan: inout TakeoverPlan, after record: TakeoverRecord?, made: [Warren_V1_Volume]
+  ) async throws {
     // If an earlier run reached the deploy, it has already copied all volumes and images, so nothing is left to
     // measure.
-    if record?.hasDeployed == true { return plan }
+    if record?.hasDeployed == true { return }
     try await checkAddresses(&plan)
     try await askLeader(about: &plan, after: record ?? TakeoverRecord(stacks: plan.stacks))
     for (index, volume) in plan.volumes.enumerated() {
       guard let source = volume.source else { continue }
-      plan.volumes[index].bytes = try await flag.run { try await VolumeSync.bytes(in: source) }
-      reservedBytes += plan.volumes[index].bytes
-      guard let copy = made.first(where: { $0.name == volume.record.name && $0.hasData_p }) else { continue }
-      reservedBytes -= try await VolumeSync.bytes(in: site.directory(of: copy))
+      let (node, docker) = try site.member(on: volume.node)
+      plan.volumes[index].bytes = try await flag.run { try await VolumeSync.bytes(in: source, on: docker.machine) }
+      reservedBytes[volume.node, default: 0] += plan.volumes[index].bytes
+      let copy = made.first { $0.name == volume.record.name && $0.hasData_p && $0.nodeID == node.id.rawValue }
+      guard let directory = try copy.map({ try site.directory(of: $0, on: volume.node) }) else { continue }
+      reservedBytes[volume.node, default: 0] -= try await VolumeSync.bytes(in: directory, on: docker.machine)
     }
     // While an image is copied, it is on disk three times: as an archive, as stored layers, and unpacked.
-    let imageBytes = projects.flatMap(\.images).distinct(by: \.source).map(\.bytes)
-    reservedBytes += 2 * imageBytes.reduce(0, +)
-    checkSpace(for: reservedBytes + (imageBytes.max() ?? 0), &plan.findings)
-    return plan
+    let imageBytes = plan.projects.flatMap(\.images).distinct(by: \.source).map(\.bytes)
+    reservedBytes[nil, default: 0] += 2 * imageBytes.reduce(0, +)
+    for (node, bytes) in reservedBytes.sorted(on: { $0.key ?? "" }) {
+      try await checkSpace(for: bytes + (imageBytes.max() ?? 0), on: node, &plan.findings)
+    }
   }
 
   private func checkAddresses(_ plan: inout TakeoverPlan) async throws {
@@ -119,12 +146,11 @@ struct TakeoverPlanner {
     plan.images = images
   }
 
-  private func checkSpace(for bytes: Int64, _ findings: inout TakeoverFindings) {
-    let dataDirectory = site.node.description.dataDirectory
-    let directory = "\(dataDirectory)/volumes"
-    var disk = statvfs()
-    guard statvfs(directory, &disk) == 0 || statvfs(dataDirectory, &disk) == 0 else { return }
-    let free = Int64(disk.f_bavail) * Int64(disk.f_frsize)
+  private func checkSpace(for bytes: Int64, on id: NodeID?, _ findings: inout TakeoverFindings) async throws {
+    let (node, docker) = try site.member(on: id)
+    let dataDirectory = node.description.dataDirectory
+    guard let free = try await docker.machine.freeBytes(in: ["\(dataDirectory)/volumes", dataDirectory]) else { return }
+    let directory = "\(dataDirectory)/volumes\(id.map { " on \($0)" } ?? "")"
     // Add a tenth, because Docker's containers go on writing, often to the same disk.
     let needed = bytes + bytes / 10
     if needed <= free { return }

@@ -32,6 +32,7 @@ package struct TakeoverRecord: Codable, Sendable {
     var isAwaitedHealthy: Bool?
   }
 
+  /// 3 if `swarm` is set, so that an earlier release does not take the record for one of its own machine.
   var version = 2
   var stage = Stage.copying
   /// The stacks that move together. The record's file is named after the first stack.
@@ -62,11 +63,16 @@ package struct TakeoverRecord: Codable, Sendable {
   var startedAtSeconds = Int64(Date().timeIntervalSince1970)
   /// The time at which the copies were complete. Any later change to Warren's volumes was made by Warren's containers.
   var switchedAtSeconds = 0.0
+  /// Nil unless the stacks come from Swarm. `containers` is then empty.
+  var swarm: SwarmRecord? { didSet { version = 3 } }
 
   package var title: String { stacks.joined(separator: ", ") }
   /// The name to pass to `warren takeover`.
   var name: String { stacks.first ?? "" }
-  var undoCommand: String { "warren takeover --undo \(name)" }
+  var undoCommand: String { "warren takeover --undo \(swarm == nil ? "" : "--swarm ")\(name)" }
+  var resumeCommand: String { swarm?.command ?? "warren takeover \(name)" }
+  /// What the stacks come from, for messages.
+  package var origin: String { swarm == nil ? "Docker" : "Swarm" }
 
   /// The containers grouped by rank, in the order in which they start.
   var containersByRank: [[Container]] { Dictionary(grouping: containers, by: \.rank).sorted(on: \.key).map(\.value) }
@@ -85,7 +91,7 @@ package struct TakeoverRecord: Codable, Sendable {
   /// - Parameter name: the file's name, used as the stack's name for format version 1, which does not store it.
   static func decode(_ json: Data, name: String) -> TakeoverRecord? {
     if let record = try? JSONDecoder().decode(TakeoverRecord.self, from: json) {
-      return record.version == 2 && !record.stacks.isEmpty ? record : nil
+      return record.version == (record.swarm == nil ? 2 : 3) && !record.stacks.isEmpty ? record : nil
     }
     guard let old = try? JSONDecoder().decode(Version1.self, from: json), old.version == 1 else { return nil }
     var record = TakeoverRecord(stage: old.stage, stacks: [name], volumes: old.volumes, networks: old.networks)

@@ -1,6 +1,8 @@
+import ClientKit
 import ClusterModel
 import ClusterSecurity
 import Foundation
+import ProgramSupport
 import SystemPackage
 
 /// Stores `TakeoverRecord`s as files in a node's data directory.
@@ -9,70 +11,92 @@ import SystemPackage
 /// treat a `.json` file as an unfinished takeover.
 package struct TakeoverRecords: Sendable {
   let directory: String
+  private let host: TakeoverHost
 
-  init(on node: ClusterNode) { directory = "\(node.description.dataDirectory)/takeovers" }
+  init(on node: ClusterNode, _ host: TakeoverHost = .local) {
+    directory = TakeoverFiles.directory(in: node.description.dataDirectory)
+    self.host = host
+  }
 
-  /// Takes the lock that allows one takeover at a time. Closing the descriptor releases it.
-  func lock() throws -> FileDescriptor {
+  /// Runs `body` under the lock that allows one takeover at a time.
+  func locked<Value: Sendable>(_ body: () async throws -> Value) async throws -> Value {
+    let conflict = WarrenError(.conflict, "another takeover from Docker runs on \(place); wait for it to end")
+    if let destination = host.destination {
+      guard let value = try await destination.locking(directory, body) else { throw conflict }
+      return value
+    }
     mkdir(directory, 0o700)
     guard let lock = try? FileDescriptor.open(directory, .readOnly, options: .closeOnExec) else {
       throw WarrenError(.failedPrecondition, "cannot create \(directory); check that disk")
     }
-    if flock(lock.rawValue, LOCK_EX | LOCK_NB) == 0 { return lock }
-    try? lock.close()
-    throw WarrenError(.conflict, "another takeover from Docker runs on this machine; wait for it to end")
+    defer { try? lock.close() }
+    guard flock(lock.rawValue, LOCK_EX | LOCK_NB) == 0 else { throw conflict }
+    return try await body()
   }
 
-  func unfinished() throws -> [TakeoverRecord] { try read(".json") }
+  private var place: String { host.destination?.description ?? "this machine" }
 
-  func finished() throws -> [TakeoverRecord] { try read(".finished") }
+  func unfinished() async throws -> [TakeoverRecord] { try await read(.unfinished) }
 
-  /// - Parameter names: the names of stacks or containers; nil for all records.
-  /// - Throws: `notFound` for a name that no record has.
-  package func matching(_ names: [String]?) throws -> [TakeoverRecord] {
-    let all = try (unfinished() + finished()).distinct(by: \.name)
-    guard let names else {
-      if all.isEmpty { throw WarrenError(.notFound, "this machine has no takeover to undo") }
-      return all
-    }
-    return try names.map { name in
-      if let found = all.first(where: { ($0.stacks + $0.containers.map(\.name)).contains(name) }) { return found }
-      let known = all.isEmpty ? "it has none" : "it has one of \(all.map(\.title).joined(separator: ", "))"
-      throw WarrenError(.notFound, "this machine has no record of a takeover of \(name.quoted); \(known)")
-    }.distinct(by: \.name)
-  }
+  func finished() async throws -> [TakeoverRecord] { try await read(.finished) }
 
-  func write(_ record: TakeoverRecord) throws {
+  func all() async throws -> [TakeoverRecord] { try await (unfinished() + finished()).distinct(by: \.name) }
+
+  func write(_ record: TakeoverRecord) async throws {
     let isFinished = record.stage == .finished
-    try file(record, isFinished: isFinished).write(Array(JSONEncoder().encode(record)))
+    let path = path(of: record, isFinished ? .finished : .unfinished)
+    let json = try JSONEncoder().encode(record)
+    if host.destination == nil {
+      try PrivateFile(path).write(Array(json))
+    } else {
+      // Check the size, because a connection that breaks looks like the end of the input.
+      try await host.script(
+        #"umask 077; cat >"$1.new"; [ "$(wc -c <"$1.new")" = "$2" ]; sync "$1.new"; mv "$1.new" "$1"; sync "${1%/*}""#,
+        [path, "\(json.count)"], input: String(decoding: json, as: UTF8.self), to: "write \(path)")
+    }
     // If a crash leaves both files behind, the unfinished record is used. That is safe for both a takeover and an undo.
-    try remove(file(record, isFinished: !isFinished))
+    try await remove(self.path(of: record, isFinished ? .unfinished : .finished))
   }
 
-  func remove(_ record: TakeoverRecord) throws {
-    for isFinished in [true, false] { try remove(file(record, isFinished: isFinished)) }
+  func remove(_ record: TakeoverRecord) async throws {
+    for state in [TakeoverFiles.State.finished, .unfinished] { try await remove(path(of: record, state)) }
   }
 
-  private func file(_ record: TakeoverRecord, isFinished: Bool) -> PrivateFile {
-    PrivateFile("\(directory)/\(record.name).\(isFinished ? "finished" : "json")")
+  private func path(of record: TakeoverRecord, _ state: TakeoverFiles.State) -> String {
+    "\(directory)/\(record.name)\(state.rawValue)"
   }
 
   /// Removes a file, and throws if it remains: a leftover unfinished record would block every later deploy.
-  private func remove(_ file: PrivateFile) throws {
-    file.remove()
-    guard access(file.path, F_OK) == 0 else { return }
-    throw WarrenError(.failedPrecondition, "cannot remove \(file.path); check that disk, and remove it")
+  private func remove(_ path: String) async throws {
+    guard host.destination == nil else {
+      try await host.output("rm", ["-f", "--", path], to: "remove \(path)")
+      return
+    }
+    PrivateFile(path).remove()
+    guard path.isExistingPath else { return }
+    throw WarrenError(.failedPrecondition, "cannot remove \(path); check that disk, and remove it")
   }
 
-  private func read(_ suffix: String) throws -> [TakeoverRecord] {
-    let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
-    return try names.filter { $0.hasSuffix(suffix) }.sorted().map { name in
-      let path = "\(directory)/\(name)"
-      let json = FileManager.default.contents(atPath: path) ?? Data()
-      if let record = TakeoverRecord.decode(json, name: String(name.dropLast(suffix.count))) { return record }
+  private func read(_ state: TakeoverFiles.State) async throws -> [TakeoverRecord] {
+    try await files(endingIn: state.rawValue).map { name, json in
+      if let record = TakeoverRecord.decode(json, name: String(name.dropLast(state.rawValue.count))) { return record }
       throw WarrenError(
         .dataLoss,
-        "\(path) is damaged, or from a later version; check Docker's containers and Warren's volumes, and remove it")
+        "\(directory)/\(name) on \(place) is damaged, or from a later version; "
+          + "check Docker's containers and Warren's volumes, and remove it")
+    }
+  }
+
+  private func files(endingIn suffix: String) async throws -> [(name: String, json: Data)] {
+    guard host.destination != nil else {
+      let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
+      return names.filter { $0.hasSuffix(suffix) }.sorted().map {
+        ($0, FileManager.default.contents(atPath: "\(directory)/\($0)") ?? Data())
+      }
+    }
+    let script = #"for file in "$1"/*"$2"; do [ ! -e "$file" ] || echo "${file##*/}=$(base64 -w0 "$file")"; done"#
+    return try await host.script(script, [directory, suffix], to: "read \(directory)").map(\.keyAndValue).map {
+      ($0.key, Data(base64Encoded: $0.value) ?? Data())
     }
   }
 }

@@ -88,7 +88,7 @@ package struct TakeoverRun {
     _ flag: InterruptFlag
   ) async throws -> [(plan: TakeoverPlan, record: TakeoverRecord)] {
     let server = try await survey()
-    let unfinished = try site.records.unfinished()
+    let unfinished = try await site.records.unfinished()
     let tasks = server.groups(of: stacks).flatMap(\.stacks).flatMap(server.containers(of:))
     if let stack = tasks.compactMap(\.swarmStack).first { throw DockerServer.refusal(ofSwarmStack: stack) }
     var pending = stacks
@@ -119,7 +119,7 @@ package struct TakeoverRun {
   /// Reads Docker's state. Containers that an unfinished takeover stopped are reported in their earlier state.
   private func survey() async throws -> DockerServer {
     var server = try await site.docker.server()
-    let recorded = try site.records.unfinished().flatMap(\.containers).indexed(by: \.id)
+    let recorded = try await site.records.unfinished().flatMap(\.containers).indexed(by: \.id)
     for (index, container) in server.containers.enumerated() {
       guard let found = recorded[container.id] else { continue }
       server.containers[index].isRunning = found.wasRunning
@@ -130,8 +130,14 @@ package struct TakeoverRun {
   }
 
   /// Undoes each unfinished takeover of these stacks that cannot be resumed.
-  private func settleUnfinished(among stacks: [String]) async throws {
-    for record in try site.records.unfinished() where !Set(record.stacks).isDisjoint(with: stacks) {
+  func settleUnfinished(among stacks: [String]) async throws {
+    for record in try await site.records.unfinished() where !Set(record.stacks).isDisjoint(with: stacks) {
+      guard (record.swarm == nil) == (site.swarm == nil) else {
+        throw WarrenError(
+          .failedPrecondition,
+          "the takeover of \(record.title) from \(record.origin) has not finished; nothing was changed; "
+            + "resume it with '\(record.resumeCommand)', or go back with '\(record.undoCommand)'")
+      }
       let restarted = record.hasDeployed ? try await site.restartedContainers(since: record) : []
       if ![.undoing, .restarting].contains(record.stage), restarted.isEmpty {
         Terminal.notes(["an earlier takeover of \(record.title) was interrupted; this one resumes it"])
@@ -143,7 +149,7 @@ package struct TakeoverRun {
     }
   }
 
-  private func undoEarlier(_ record: TakeoverRecord) async throws {
+  func undoEarlier(_ record: TakeoverRecord) async throws {
     var undo = TakeoverUndo(record, at: site)
     Terminal.notes(["the earlier takeover of \(record.title) has been undone: \(try await undo.run())"])
   }
@@ -172,9 +178,10 @@ package struct TakeoverRun {
         + "to replace it with Docker's, run 'warren stack delete --volumes \(stack)' first")
   }
 
-  private func present(_ plan: TakeoverPlan, of group: DockerServer.Group) throws {
+  func present(_ plan: TakeoverPlan, of group: DockerServer.Group) throws {
     let title = group.stacks.joined(separator: ", ")
-    if plan.containers.isEmpty, plan.volumes.isEmpty, plan.findings.obstacles.isEmpty, plan.findings.differences.isEmpty
+    if plan.swarm == nil, plan.containers.isEmpty, plan.volumes.isEmpty, plan.findings.obstacles.isEmpty,
+      plan.findings.differences.isEmpty
     {
       let projects = Set(plan.server.containers.compactMap(\.project)).sorted()
       let hint =
@@ -183,7 +190,7 @@ package struct TakeoverRun {
     }
     let show = isDryRun ? Terminal.safeLine : Terminal.safeNote
     for reason in group.reasons { show("\(reason), so they move together.") }
-    show("Taking over \(title) from Docker\(isDryRun ? " would" : ""):")
+    show("Taking over \(title) from \(plan.swarm == nil ? "Docker" : "Swarm")\(isDryRun ? " would" : ""):")
     for line in plan.lines { show("  \(line)") }
     let accepted = acceptsDifferences ? plan.findings.differences + plan.findings.addresses : []
     Terminal.warnings(plan.findings.warnings + accepted)
@@ -199,16 +206,21 @@ package struct TakeoverRun {
     Terminal.warnings(registries.advice)
   }
 
-  private func requireFeasible(_ all: [TakeoverFindings]) throws {
+  func requireFeasible(_ all: [TakeoverFindings]) throws {
     let differences = acceptsDifferences ? [] : all.flatMap(\.differences)
     let addresses = acceptsDifferences ? [] : all.flatMap(\.addresses)
     let obstacles = all.flatMap(\.obstacles).distinct(by: \.self)
     if differences.isEmpty, addresses.isEmpty, obstacles.isEmpty { return }
     for line in differences + addresses + obstacles { Terminal.safeNote("error: \(line)") }
+    let deploy = site.swarm == nil ? "\(DockerClient.composeCommand) up -d" : "docker stack deploy"
+    let hint =
+      site.swarm == nil
+      ? "values from your shell belong in .env, since sudo drops them"
+      : "export the variables that 'docker stack deploy' had; unlike that command, Warren also reads .env"
     let change =
       differences.isEmpty
-      ? "change those settings and have Docker apply them, as with '\(DockerClient.composeCommand) up -d'"
-      : "make the files say what Docker runs (values from your shell belong in .env, since sudo drops them)"
+      ? "change those settings and have Docker apply them, as with '\(deploy)'"
+      : "make the files say what Docker runs (\(hint))"
     let remedy = "\(change), or accept the differences with \(acceptFlag)"
     throw WarrenError(
       .failedPrecondition, "nothing was changed; " + (obstacles.isEmpty ? remedy : "correct that, and try again"))

@@ -66,12 +66,17 @@ struct TakeoverSwitch {
     let present = try await site.client.allNetworks(site.options.callOptions).map(\.name)
     let networks = plan.networks.filter { !present.contains($0.name) }
     record.networks = Set(record.networks + networks.map(\.name)).sorted()
+    if let swarm = plan.swarm { try await SwarmPreparation(swarm, at: site).announce(plan.volumes, in: &record) }
     record.volumes = Set(record.volumes + plan.volumes.map(\.record.name)).sorted()
-    for old in try site.records.finished() where !Set(old.stacks).isDisjoint(with: record.stacks) {
-      try site.records.remove(old)
+    for old in try await site.records.finished() where !Set(old.stacks).isDisjoint(with: record.stacks) {
+      try await site.records.remove(old)
     }
-    try site.records.write(record)
+    try await site.records.write(record)
     for network in networks { try await copies.create(network) }
+    if let swarm = plan.swarm {
+      let images = try await flag.run { [site] in try await SwarmPreparation(swarm, at: site).run() }
+      record.swarm?.images = images
+    }
     try await takeImages(copies)
     var syncs: [VolumeSync] = []
     for volume in plan.volumes {
@@ -113,15 +118,18 @@ struct TakeoverSwitch {
     // Do not overwrite the entries of an earlier run: they hold the containers' original restart policies.
     let known = Set(record.containers.map(\.id))
     record.containers += plan.containers.filter { !known.contains($0.id) }
+    if let swarm = site.swarm, let services = plan.swarm?.services {
+      try await SwarmControl(swarm: swarm, records: site.records).requireUnchanged(services)
+      record.swarm?.services = services
+    }
     record.stage = .stopping
-    try site.records.write(record)
+    try await site.records.write(record)
     try await site.stopDocker(&record)
-    if !record.containers.isEmpty { Terminal.note("✓ Docker's containers stopped") }
-    for sync in syncs {
-      try await flag.run { [site, record] in
-        try await sync.finish(changedSince: Double(record.startedAtSeconds), scratch: site.scratch)
+    if !record.containers.isEmpty || record.swarm != nil { Terminal.note("✓ \(record.origin)'s containers stopped") }
+    try await flag.run { [record] in
+      try await syncs.finish(changedSince: Double(record.startedAtSeconds)) {
+        Terminal.safeNote("✓ Last changes copied and verified: \($0.title)")
       }
-      Terminal.safeNote("✓ Last changes copied and verified: \(sync.title)")
     }
     try await requireDockerStopped()
     try flag.check()
@@ -130,13 +138,13 @@ struct TakeoverSwitch {
 
   private func requireDockerStopped() async throws {
     guard let name = try await site.restartedContainers(since: record).first else { return }
-    throw WarrenError(.conflict, "something else has started Docker's \(name); turn that off, and try again")
+    throw WarrenError(.conflict, "something else has started \(record.origin)'s \(name); turn that off, and try again")
   }
 
   private mutating func deploy() async throws {
     record.stage = .deploying
     record.hasDeployed = true
-    try site.records.write(record)
+    try await site.records.write(record)
     var awaited: [[Warren_V1_Service]] = []
     for project in plan.projects {
       let response = try await deployment.commit(try await deployment.plan(project.request(after: record)))
@@ -177,18 +185,23 @@ struct TakeoverSwitch {
       record.dataMounts[service.spec.name] = service.dataMounts
     }
     record.stage = .finished
-    try site.records.write(record)
+    try await site.records.write(record)
     let notAwaited = plan.projects.flatMap(\.failingServices).sorted(on: \.key)
     let files = plan.projects.compactMap(\.source.newFile?.path)
     let named = plan.volumes.filter { $0.source != nil && !$0.record.hasOwner }.map(\.dockerName)
     let free = [("rm --volumes", record.containers.map(\.name)), ("volume rm", named)]
       .filter { !$0.1.isEmpty }.map { "  " + ([DockerClient.command, $0] + $1).joined(separator: " ") }
-    var lines = ["✓ Taken over from Docker: \(record.title)"]
-    lines += notAwaited.map { "\($0.key) was \($0.value) on Docker, and was not waited for; see 'warren status'." }
+    var lines = ["✓ Taken over from \(record.origin): \(record.title)"]
+    lines += notAwaited.map {
+      "\($0.key) was \($0.value) on \(record.origin), and was not waited for; see 'warren status'."
+    }
     lines += files.map { "Keep \($0): 'warren compose' in its directory manages that container now." }
-    lines.append("Turn off any unit or cron job that starts these containers in Docker, or prunes them.")
+    lines.append(
+      record.swarm == nil
+        ? "Turn off any unit or cron job that starts these containers in Docker, or prunes them."
+        : "Turn off any job that deploys to Swarm, or prunes Docker's containers and volumes.")
     lines += ["To go back, with the data that is written from now on:", "  \(record.undoCommand)"]
-    if !free.isEmpty { lines += ["To free Docker's copy once you will not go back:"] + free }
+    if !free.isEmpty, record.swarm == nil { lines += ["To free Docker's copy once you will not go back:"] + free }
     lines.forEach(Terminal.safeNote)
   }
 }

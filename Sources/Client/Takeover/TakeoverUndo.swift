@@ -37,9 +37,13 @@ package struct TakeoverUndo {
     do {
       record.stage = .restarting
       // Ignore a failed write: a full disk must not keep Docker's containers stopped.
-      try? site.records.write(record)
+      try? await site.records.write(record)
       if record.hasDeployed { try await deleteStacks() }
-      result = try await DockerRecovery(record: record, site: site).run()
+      if let swarm = site.swarm {
+        result = try await SwarmRecovery(record: record, swarm: swarm).run()
+      } else {
+        result = try await DockerRecovery(record: record, site: site).run()
+      }
       // Ignore a failure: a leftover image only makes the next takeover warn.
       try? await removePulledImages()
       trash = try await deleteCopies()
@@ -89,19 +93,18 @@ package struct TakeoverUndo {
       try await site.stopDocker(&record)
       record.stage = .undoing
       record.isPartlyCopiedBack = true
-      try site.records.write(record)
+      try await site.records.write(record)
       for sync in syncs { try await sync.copyLive() }
       if !services.isEmpty { try await control.run(.stop, on: services.map(\.spec.name)) }
       Terminal.note("✓ Warren's containers stopped")
-      for sync in syncs {
-        try await sync.finish(changedSince: record.switchedAtSeconds, scratch: site.scratch)
+      try await syncs.finish(changedSince: record.switchedAtSeconds) { sync in
         Terminal.safeNote("✓ Copied back and verified: volume \(sync.title)")
         if let path = sync.replacedFiles { Terminal.notes(["the files that this replaced in Docker are in \(path)"]) }
       }
       record.isPartlyCopiedBack = false
     } catch {
       record.stage = stage
-      try? site.records.write(record)
+      try? await site.records.write(record)
       let names = record.runningServices.filter { name in services.contains { $0.spec.name == name } }
       let isServing = names.isEmpty ? false : (try? await control.run(.start, on: names)) != nil
       throw WarrenError(
@@ -125,7 +128,7 @@ package struct TakeoverUndo {
   /// the next takeover would find a newer image under each tag, and would have to give Docker's image another name.
   /// Loaded and built images stay, because they cannot be pulled again.
   private func removePulledImages() async throws {
-    guard let names = record.imageNames?.values else { return }
+    guard record.swarm == nil, let names = record.imageNames?.values else { return }
     // An older manager would prune even in a dry run.
     try await site.client.require(.verification, site.options.callOptions)
     let inventory = await ImageInventory(of: site.nodes, site.client)
@@ -155,7 +158,11 @@ package struct TakeoverUndo {
     where record.networks.contains(network.name) && network.services.isEmpty {
       _ = try await client.deleteNetwork(network, options)
     }
-    try site.records.remove(record)
+    for name in record.swarm?.secrets ?? [] {
+      // Ignore a failure: another stack may use it by now.
+      _ = try? await client.deleteSecret(name.isConfig ? .config : .secret, name.name, options)
+    }
+    try await site.records.remove(record)
     let isInTrash = record.hasDeployed && volumes.contains { $0.options.isEmpty }
     return isInTrash ? "; Warren's volumes are in the trash: 'warren volume list --deleted'" : ""
   }

@@ -14,7 +14,9 @@ struct UndoDecision {
   private let server: DockerServer
   private let hasReplacements: Bool
   /// The Docker containers that have run again since the takeover stopped them, or are new.
-  private let restarted: [String]
+  private var restarted: [String]
+  /// Nil unless the stacks come from Swarm. `server` is then empty.
+  private var swarm: SwarmState?
   private let services: [Warren_V1_Service]
   private let volumes: [Warren_V1_Volume]
   /// The digests of the node's images that were loaded from archives, which include the images taken over from Docker.
@@ -24,7 +26,7 @@ struct UndoDecision {
 
   init(_ record: TakeoverRecord, at site: TakeoverSite) async throws {
     var record = record
-    server = try await site.docker.server()
+    server = try await site.swarm == nil ? site.docker.server() : DockerServer()
     hasReplacements = record.adoptReplacements(among: server.containers)
     restarted = try await site.restartedContainers(since: record)
     services = try await site.services(of: record.stacks)
@@ -34,6 +36,16 @@ struct UndoDecision {
     self.record = record
     self.site = site
     if hasReplacements { self.record.volumes += addedVolumes }
+    swarm = try await site.swarm?.state()
+    // Swarm does not show that a service ran and was stopped again, but its volumes do.
+    for copy in copies where swarm != nil && restarted.isEmpty && !record.isPartlyCopiedBack {
+      guard let (volume, node) = original(of: copy) else { continue }
+      let host = try site.member(on: node).docker.machine
+      guard try await VolumeSync.hasChanged(volume.mountpoint, on: host, since: record.switchedAtSeconds) else {
+        continue
+      }
+      restarted = ["writer of volume \(volume.name)"]
+    }
   }
 
   /// The volumes that the stacks gained after the takeover, and that Docker's re-created containers also mount.
@@ -56,6 +68,16 @@ struct UndoDecision {
     if let gone = record.containers.first(where: { $0.wasRunning && !ids.contains($0.id) }) {
       throw missingInDocker("the container \(gone.name)")
     }
+    if let gone = record.swarm?.services.first(where: { !$0.isLeftAlone && swarm?.service($0.name) == nil }) {
+      throw WarrenError(
+        .failedPrecondition,
+        "Swarm no longer has service \(gone.name); nothing was changed; "
+          + "run 'docker stack deploy' for \(gone.stack ?? "it"), and then '\(record.undoCommand) --keep warren'")
+    }
+    // Swarm could not start a task beside its data on a node that is gone.
+    for task in record.swarm?.services.flatMap(\.tasks) ?? [] where task.hasData {
+      _ = try site.member(on: task.nodeID)
+    }
     if side == .docker {
       guard record.isPartlyCopiedBack, restarted.isEmpty else { return [] }
       throw WarrenError(.dataLoss, "Docker's volumes were partly overwritten by an earlier try; use --keep warren")
@@ -71,22 +93,24 @@ struct UndoDecision {
     // A re-created container may have new, empty volumes, so its data counts as changed.
     var isUnchanged = !record.isPartlyCopiedBack && !hasReplacements
     for sync in syncs where isUnchanged {
-      isUnchanged = try await !VolumeSync.hasChanged(sync.source, since: record.switchedAtSeconds)
+      isUnchanged = try await !sync.hasChanged(since: record.switchedAtSeconds)
     }
     let command = record.undoCommand
     let canResume = record.stage == .deploying && restarted.isEmpty
-    let resume = canResume ? ", or go on with 'warren takeover \(record.name)'" : ""
+    let resume = canResume ? ", or go on with '\(record.resumeCommand)'" : ""
     // Name every doubt, because the user's answer overrides all of them.
     var doubts = dataOutsideCopies + (isUnchanged ? [] : doubtsAboutCopies)
     let changed = doubtsAboutWriters.isEmpty ? nil : try await firstChangedInPlace()
     if let place = changed, !doubtsAboutImages.isEmpty {
       let reasons = (doubts + doubtsAboutImages).distinct(by: \.self).joined(separator: "; ")
+      let compose = DockerClient.composeCommand
+      let update =
+        swarm == nil ? "'\(compose) pull' and '\(compose) create' in each project's directory" : "'docker stack deploy'"
       throw WarrenError(
         .failedPrecondition,
         "\(reasons); \(place) has changed since the switch, and Docker has no older copy of it; nothing was changed; "
           + "to go on with today's data, give Docker's containers today's images and settings with "
-          + "'\(DockerClient.composeCommand) pull' and '\(DockerClient.composeCommand) create' in each project's "
-          + "directory, and run '\(command) --keep warren'; to go on with the old data, "
+          + "\(update), and run '\(command) --keep warren'; to go on with the old data, "
           + "stop the services, restore \(place) from a backup and run '\(command) --keep docker'\(resume)")
     }
     let inPlace = changed.map { "\($0) has changed since the switch, and Docker's containers will use it as it is now" }
@@ -104,23 +128,33 @@ struct UndoDecision {
 
   /// The writable data that was never copied, because Docker and Warren mount the same storage: bind paths, and volumes
   /// with driver options. `path` is nil for a volume on another machine.
-  var dataInPlace: [(title: String, path: String?)] {
+  var dataInPlace: [(title: String, path: String?, node: NodeID?)] {
     let containers = server.containers.filter { container in record.containers.contains { $0.id == container.id } }
-    return containers.flatMap(\.mounts).filter(\.isWritable).compactMap { mount -> (title: String, path: String?)? in
+    let tasks = record.swarm?.services.flatMap(\.tasks) ?? []
+    let mounts: [(mount: DockerContainer.Mount, node: NodeID?)] =
+      containers.flatMap(\.mounts).map { ($0, nil) } + tasks.flatMap { task in task.mounts.map { ($0, task.nodeID) } }
+    return mounts.filter(\.mount.isWritable).compactMap {
+      mount, node -> (title: String, path: String?, node: NodeID?)? in
       if let source = mount.writtenPath {
-        return Mount(kind: .bind, source: source, target: mount.target).dataPath.map { ($0, $0) }
+        return Mount(kind: .bind, source: source, target: mount.target).dataPath.map { ($0, $0, node) }
       }
-      guard let volume = server.volume(mount.volume), let options = volume.options, !options.isEmpty,
+      guard let volume = dockerVolume(mount.volume, on: node), let options = volume.options, !options.isEmpty,
         options["type"] != "tmpfs"
       else { return nil }
-      return ("volume \(volume.name)", VolumeOptions(options).boundPath)
+      return ("volume \(volume.name)", VolumeOptions(options).boundPath, node)
     }.distinct(by: \.title)
   }
 
+  private func dockerVolume(_ name: String?, on node: NodeID?) -> DockerVolume? {
+    guard let node else { return server.volume(name) }
+    return swarm?.volume(name, on: node)
+  }
+
   private func firstChangedInPlace() async throws -> String? {
-    for (title, path) in dataInPlace {
+    for (title, path, node) in dataInPlace {
       guard let path else { return title }
-      if try await VolumeSync.hasChanged(path, since: record.switchedAtSeconds) { return title }
+      let host = try site.member(on: node).docker.machine
+      if try await VolumeSync.hasChanged(path, on: host, since: record.switchedAtSeconds) { return title }
     }
     return nil
   }
@@ -150,7 +184,8 @@ struct UndoDecision {
   private var doubtsAboutCopies: [String] {
     if restarted.isEmpty { return doubtsAboutWriters }
     let names = restarted.joined(separator: ", ")
-    return ["Docker's \(names) has run since the switch, so both sides may have new data"] + doubtsAboutWriters
+    return ["\(record.origin)'s \(names) has run since the switch, so both sides may have new data"]
+      + doubtsAboutWriters
   }
 
   /// The reasons why Docker's containers might be unable to read the data that Warren's containers wrote.
@@ -188,8 +223,15 @@ struct UndoDecision {
   }
 
   private func sync(from copy: Warren_V1_Volume) throws -> VolumeSync {
-    guard let original = original(of: copy) else { throw missingInDocker("volume \(copy.name)") }
-    var sync = VolumeSync(source: try site.directory(of: copy), destination: original.mountpoint, title: copy.name)
+    guard let (original, node) = original(of: copy) else {
+      guard let place = record.swarm?.volumes[copy.name] else { throw missingInDocker("volume \(copy.name)") }
+      _ = try site.member(on: NodeID(place.node))
+      throw WarrenError(
+        .failedPrecondition,
+        "Docker on node \(place.node) no longer has the original of volume \(copy.name); nothing was changed; "
+          + "run 'docker volume create \(place.name)' there, and then '\(record.undoCommand) --keep warren'")
+    }
+    var sync = try site.sync(copy.name, from: site.directory(of: copy, on: node), to: original.mountpoint, on: node)
     if !restarted.isEmpty {
       sync.replacedFiles = "\(original.mountpoint).replaced-\(Int(Date().timeIntervalSince1970))"
     }
@@ -198,11 +240,16 @@ struct UndoDecision {
 
   /// Finds the Docker volume that a Warren volume was copied from. An anonymous volume is found through its container,
   /// because re-creating the container may have changed the volume's name.
-  private func original(of copy: Warren_V1_Volume) -> DockerVolume? {
-    guard copy.hasOwner else { return server.volume(copy.name) }
+  private func original(of copy: Warren_V1_Volume) -> (volume: DockerVolume, node: NodeID?)? {
+    if let place = record.swarm?.volumes[copy.name] {
+      return dockerVolume(place.name, on: NodeID(place.node)).map { ($0, NodeID(place.node)) }
+    }
+    guard copy.hasOwner else { return server.volume(copy.name).map { ($0, nil) } }
     let replicas = server.containers.filter { $0.serviceName == copy.owner.serviceName && !$0.isOneOff }
     let container = replicas.sorted(on: \.number).dropFirst(max(Int(copy.owner.slot) - 1, 0)).first
-    return server.volume(container?.mounts.first { $0.target.normalisedPath == copy.owner.target }?.volume)
+    return server.volume(container?.mounts.first { $0.target.normalisedPath == copy.owner.target }?.volume).map {
+      ($0, nil)
+    }
   }
 
   /// Throws if another stack or a one-off run uses Warren's copies. Docker's containers would miss its later writes.

@@ -4,6 +4,10 @@ import Foundation
 
 /// Copies a volume between Docker and Warren, in either direction, with rsync.
 package struct VolumeSync: Sendable {
+  /// The machine that has both directories.
+  let host: TakeoverHost
+  /// A directory on that machine for temporary files.
+  let scratch: String
   let source: String
   let destination: String
   package let title: String
@@ -14,17 +18,22 @@ package struct VolumeSync: Sendable {
     "--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids", "--modify-window=-1",
   ]
 
-  static func bytes(in directory: String) async throws -> Int64 {
+  static func bytes(in directory: String, on host: TakeoverHost) async throws -> Int64 {
     // du exits with 1 when a file disappears.
-    let output = try await LocalProgram.output(
+    let output = try await host.output(
       "du", ["--block-size=1", "--summarize", "--", directory], tolerating: [1], to: "measure \(directory)")
     return Int64(String(decoding: output.prefix { $0 != UInt8(ascii: "\t") }, as: UTF8.self)) ?? 0
   }
 
   /// Whether anything at or below the path was written, added or removed after this time.
-  static func hasChanged(_ path: String, since seconds: Double) async throws -> Bool {
-    let arguments = ["-H", path, "-newerct", "@\(seconds)", "-print", "-quit"]
-    return try await !LocalProgram.output("find", arguments, tolerating: [1], to: "read \(path)").isEmpty
+  static func hasChanged(_ path: String, on host: TakeoverHost, since seconds: Double) async throws -> Bool {
+    let arguments = ["-H", path, "-newerct", "@\(host.time(seconds))", "-print", "-quit"]
+    return try await !host.output("find", arguments, tolerating: [1], to: "read \(path)").isEmpty
+  }
+
+  /// Whether the source has changed after this time.
+  func hasChanged(since seconds: Double) async throws -> Bool {
+    try await Self.hasChanged(source, on: host, since: seconds)
   }
 
   /// Makes a first copy while the source is still being written.
@@ -38,10 +47,11 @@ package struct VolumeSync: Sendable {
 
   /// Completes and verifies the copy, after all writers have stopped. Files changed since `seconds` are compared by
   /// content, because equal size and modification time do not prove that they are equal.
-  func finish(changedSince seconds: Double, scratch: String) async throws {
+  func finish(changedSince seconds: Double) async throws {
     let recent = "\(scratch)/recent"
-    let arguments = [source, "-type", "f", "-newerct", "@\(seconds - 2)", "-fprintf", recent, "%P\\0"]
-    try await LocalProgram.output("find", arguments, to: "list the changes in \(title)")
+    try await host.script(
+      #"umask 077; mkdir -p "${3%/*}"; find "$1" -type f -newerct "$2" -fprintf "$3" '%P\0'"#,
+      [source, "@\(host.time(seconds) - 2)", recent], to: "list the changes in \(title)")
     let byContent = ["--checksum", "--from0", "--files-from=\(recent)"]
     try await rsync(["--delete"])
     try await rsync(byContent)
@@ -55,14 +65,30 @@ package struct VolumeSync: Sendable {
   }
 
   private func flush(_ directory: String) async throws {
-    try await LocalProgram.output("sync", ["--file-system", directory], to: "write \(title) to the disk")
+    try await host.output("sync", ["--file-system", directory], to: "write \(title) to the disk")
   }
 
   /// Runs rsync under a lock, so that it waits for any rsync that a killed run has left behind.
   @discardableResult
   private func rsync(_ options: [String], tolerating: Set<Int32> = []) async throws -> [UInt8] {
     let command = ["rsync"] + Self.exact + options + ["--", "\(source)/", "\(destination)/"]
-    return try await LocalProgram.output(
+    return try await host.output(
       "flock", ["--no-fork", "\(destination)/.."] + command, tolerating: tolerating, to: "copy \(title)")
+  }
+}
+
+extension [VolumeSync] {
+  /// Finishes the copies on all machines at once, because the applications are down meanwhile.
+  func finish(changedSince seconds: Double, then report: @escaping @Sendable (VolumeSync) -> Void) async throws {
+    try await withThrowingDiscardingTaskGroup { group in
+      for syncs in Dictionary(grouping: self, by: \.host.destination).values {
+        group.addTask {
+          for sync in syncs {
+            try await sync.finish(changedSince: seconds)
+            report(sync)
+          }
+        }
+      }
+    }
   }
 }

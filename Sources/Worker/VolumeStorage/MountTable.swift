@@ -4,18 +4,6 @@ import Foundation
 /// The node's mount points, from mountinfo. Detecting them by comparing device numbers would miss bind mounts.
 package struct MountTable: Sendable {
   package struct Entry: Sendable {
-    /// The file systems that store their data on this machine. `fuseblk` is NTFS or exFAT through FUSE.
-    private static let localTypes: Set = [
-      "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "bcachefs", "f2fs", "jfs", "reiserfs", "nilfs2", "vfat", "exfat",
-      "ntfs", "ntfs3", "hfsplus", "fuseblk", "fuse.mergerfs", "fuse.shfs", "ecryptfs", "tmpfs",
-    ]
-
-    /// The file systems that several machines can mount at once. Any other FUSE file system may be one too.
-    private static let networkTypes: Set = [
-      "nfs", "nfs4", "cifs", "smb3", "ceph", "lustre", "gpfs", "beegfs", "gfs2", "ocfs2", "afs", "9p", "virtiofs",
-      "fuse",
-    ]
-
     package let point: String
     package let type: String
     /// Identifies the storage. The subvolumes of a Btrfs file system share it, as do the datasets of a ZFS pool.
@@ -24,11 +12,10 @@ package struct MountTable: Sendable {
     /// The source, followed by the directory of it that is mounted.
     let source: String
 
-    package var isWritableAndLocal: Bool { !isReadOnly && Self.localTypes.contains(type) }
+    package var isWritableAndLocal: Bool { !isReadOnly && NodeMount.localTypes.contains(type) }
 
     var nodeMount: NodeMount {
-      let mayBeShared = Self.networkTypes.contains(type) || type.hasPrefix("fuse.") && !Self.localTypes.contains(type)
-      return mayBeShared ? NodeMount(point: point, type: type, source: source) : NodeMount(point: point)
+      NodeMount.mayBeShared(type: type) ? NodeMount(point: point, type: type, source: source) : NodeMount(point: point)
     }
   }
 

@@ -106,12 +106,47 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
     let marker = output.firstRange(of: Self.outputMarker)
     if result.status.isSuccess, let marker { return String(output[marker.upperBound...]) }
     let words = Self.lastWords(result.errors)
-    if result.status == .exited(255) {
+    // Ctrl-C reaches ssh too, which dies of it while it logs in.
+    if [.exited(255), .signaled(SIGINT)].contains(result.status) {
       throw WarrenError(.unavailable, "cannot \(what) on \(self); \(words); check: ssh \(self)")
     }
     if marker == nil, try await SudoPassword.obtain(for: self) { return try await run(script, input: input, to: what) }
     let remedy = "; log in as root or as a user with sudo, and on a terminal if sudo asks for a password"
     throw WarrenError(.failedPrecondition, "cannot \(what) on \(self); \(words)\(marker == nil ? remedy : "")")
+  }
+
+  /// Runs `body` while a login holds an exclusive `flock` on a directory, which is created if necessary. The lock ends
+  /// with this process, however that ends.
+  /// - Returns: nil if another process has the lock.
+  package func locking<Value: Sendable>(_ directory: String, _ body: () async throws -> Value) async throws -> Value? {
+    let password = SudoPassword.line(for: self)
+    let script = """
+      S=; [ "$(id -u)" = 0 ] || S="\(password == nil ? "sudo -n" : SudoPassword.command)"
+      exec $S sh -c 'mkdir -p -m 700 "$0" && exec flock -E 0 -w 2 "$0" sh -c "$1"' "$0" "$1"
+      """
+    let holder = "printf %s \(Self.outputMarker.shellQuoted); exec cat"
+    let remote = arguments(running: ["sh", "-c", script, directory, holder])
+    let pipe = try FileDescriptor.pipe()
+    for end in [pipe.readEnd, pipe.writeEnd] { _ = fcntl(end.rawValue, F_SETFD, FD_CLOEXEC) }
+    try pipe.writeEnd.writeAll((password ?? "").utf8)
+    // This login is not shared and ignores Ctrl-C, because the lock has to outlast the cleanup.
+    let result = try await Subprocess.run(
+      .path("/bin/sh"),
+      arguments: Arguments(["-c", #"trap '' INT HUP; exec "$@""#, "ssh", try Self.program()] + remote),
+      input: .fileDescriptor(pipe.readEnd, closeAfterSpawningProcess: true), output: .sequence,
+      error: .bytes(limit: 1 << 20)
+    ) { child -> Value? in
+      defer { try? pipe.writeEnd.close() }
+      var seen: [UInt8] = []
+      for try await piece in child.standardOutput {
+        piece.withUnsafeBytes { seen += $0 }
+        if seen.contains(Self.outputMarker.utf8) { return try await body() }
+      }
+      return nil
+    }
+    if result.closureResult != nil || result.terminationStatus.isSuccess { return result.closureResult }
+    throw WarrenError(
+      .unavailable, "cannot lock \(directory) on \(self); \(Self.lastWords(result.standardError)); check: ssh \(self)")
   }
 
   struct Outcome: Sendable {

@@ -22,6 +22,18 @@ package struct SharedStorage: Hashable, Sendable {
 
 /// The file system that holds a path on one node.
 package struct NodeMount: Hashable, Sendable {
+  /// The file systems that store their data on this machine. `fuseblk` is NTFS or exFAT through FUSE.
+  package static let localTypes: Set = [
+    "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "bcachefs", "f2fs", "jfs", "reiserfs", "nilfs2", "vfat", "exfat",
+    "ntfs", "ntfs3", "hfsplus", "fuseblk", "fuse.mergerfs", "fuse.shfs", "ecryptfs", "tmpfs",
+  ]
+
+  /// The file systems that several machines can mount at once. Any other FUSE file system may be one too.
+  private static let networkTypes: Set = [
+    "nfs", "nfs4", "cifs", "smb3", "ceph", "lustre", "gpfs", "beegfs", "gfs2", "ocfs2", "afs", "9p", "virtiofs",
+    "fuse",
+  ]
+
   package var point: String
   /// The type and the source are empty for a local file system, because a device's name may change at a boot.
   package var type: String
@@ -34,6 +46,11 @@ package struct NodeMount: Hashable, Sendable {
   }
 
   package var isLocal: Bool { type.isEmpty }
+
+  /// Whether other machines may have mounted the same file system of this type.
+  package static func mayBeShared(type: String) -> Bool {
+    networkTypes.contains(type) || type.hasPrefix("fuse.") && !localTypes.contains(type)
+  }
 }
 
 /// One step of the proof that a path is the same directory on several nodes. A node answers with the mount of each

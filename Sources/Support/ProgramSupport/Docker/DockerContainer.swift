@@ -4,7 +4,7 @@ import FoundationEssentials
 /// A container of Docker on this machine, from `docker inspect` or from the daemon's files.
 /// https://docs.docker.com/reference/api/engine/version/v1.44/#tag/Container/operation/ContainerInspect
 package struct DockerContainer: Sendable {
-  package struct Mount: Decodable, Sendable {
+  package struct Mount: Codable, Sendable {
     enum CodingKeys: String, CodingKey {
       case type = "Type", name = "Name", source = "Source", target = "Destination", isWritable = "RW"
     }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2016
-# A project and a plain container move from Debian 12's Docker and back. It has no Compose plugin, so the project's
-# container is made by hand.
+# A stack of Swarm, a project and a plain container move from Debian 12's Docker and back. It has no Compose plugin, so
+# the project's container is made by hand.
 use takeover
 machine_boot
 start_surroundings
@@ -8,11 +8,36 @@ ln -s "$(program docker)" "$(dirname "$(program docker)")/../sbin/dockerd" /usr/
 mv "$MACHINE/bin/iptables-legacy" "$MACHINE/bin/iptables"
 echo '{}' >"$MACHINE/docker.json"
 require "Docker runs" docker_start
+require "as a Swarm" dock swarm init --advertise-addr 192.0.2.1
 require "and Warren beside it" warren_start
 mkdir -p "$MACHINE/root/bin"
 cp "$(command -v busybox)" "$MACHINE/root/bin"
 for applet in sh cat sleep test; do ln -s busybox "$MACHINE/root/bin/$applet"; done
 tar -C "$MACHINE/root" -c . | dock import -c 'VOLUME /cache' - notes:1 >/dev/null
+
+echo "  -- a stack of Swarm"
+cat >"$PROJECT/wiki.yml" <<'END'
+version: "3.8"
+services:
+  app: {image: "wiki:1", command: sleep 3600, stop_grace_period: 0s, volumes: ["pages:/pages"], deploy: {endpoint_mode: dnsrr}}
+volumes: {pages: }
+END
+tar -C "$MACHINE/root" -c . | dock import -c 'VOLUME /cache' -c 'ENV WIKI=1' - wiki:1 >/dev/null
+dock stack deploy --resolve-image never -c wiki.yml wiki >/dev/null
+in_wiki() { dock exec "$(dock ps -qf name=wiki_app)" sh -c "$1"; }
+require "Swarm's task writes" eventually 60 in_wiki 'echo page >/pages/file; echo anonymous >/cache/file'
+dock save wiki:1 | on_host "$WARREN" image load - >/dev/null
+check "it moves" says 'Can Swarm go? Yes' takeover --swarm wiki -c wiki.yml
+check "with its data" says 'page anonymous' on_host "$WARREN" service exec wiki_app -- \
+  sh -c 'echo new >>/cache/file; echo $(cat /pages/file /cache/file)'
+check "and back" says "Swarm's services run as before" takeover --undo --swarm wiki
+check "with what Warren's container wrote" says 'page anonymous new' in_wiki 'echo $(cat /pages/file /cache/file)'
+dock swarm leave --force >/dev/null
+check "a deploy would leave its volume behind" refuses 1 'warren volume import wiki_pages -' \
+  in_project "$WARREN" stack deploy -c wiki.yml wiki
+dock volume prune --force >/dev/null
+
+echo "  -- a project"
 cat >"$PROJECT/compose.yaml" <<'END'
 services:
   app:

@@ -57,3 +57,29 @@ deploy_built() {
   equal "$(in_project built warren compose exec -T app cat /www/origin)" built
 }
 remove_projects() { in_project notes warren compose down && in_project built warren compose down; }
+
+site=/srv/test/guest/takeover/site.yaml
+swarm_runs_site() {
+  local manifest layer
+  blob() { tar -xOf /srv/web.tar "blobs/${1/://}"; }
+  manifest=$(tar -xOf /srv/web.tar index.json | jq -r '.manifests[0].digest')
+  layer=$(blob "$manifest" | jq -r '.layers[0].digest')
+  blob "$layer" | docker import --change 'ENV PATH=/bin' - web:demo
+  docker swarm init --advertise-addr "$(hostname -I | cut -d' ' -f1)"
+  docker stack deploy --detach=false --resolve-image never -c $site site
+}
+has_second_ports() {
+  equal "$(warren node list -o json | jq -r '.[] | .apiAddress, .raftAddress | sub(".*:"; "")' | xargs)" '24781 24782'
+}
+take_site_over() {
+  refuses 1 'came from no registry' warren takeover --swarm site -c $site
+  docker save web:demo | warren image load - --timeout 5m
+  warren takeover --swarm site -c $site --timeout 5m
+  warren service exec site_web -- sh -c 'echo warren >/www/writer' </dev/null
+}
+swarm_has_stopped() { equal "$(docker ps -q)$(docker service inspect --format '{{json .Endpoint.Ports}}' site_web)" null; }
+return_site() { warren takeover --undo --swarm site --timeout 5m; }
+swarm_serves_site() {
+  eventually says warren curl -fsS -m 10 "http://$(hostname -I | cut -d' ' -f1):8080/writer"
+  equal "$(warren service list -q)" ''
+}
