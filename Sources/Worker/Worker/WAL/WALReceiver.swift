@@ -10,7 +10,7 @@ struct WALReceiver: Sendable {
   private static let markInterval = Duration.milliseconds(400)
   private static let reportInterval = Duration.seconds(1)
   private static let saveInterval = Duration.seconds(10)
-  /// How much log may wait for its replay. See docs/operations/performance.md for the time that it takes.
+  /// How much log may wait for its replay, which a failover waits for.
   private static let longestLog: Int64 = 2 << 30
   static let longestLag = Duration.seconds(30)
 
