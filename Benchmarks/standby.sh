@@ -111,7 +111,7 @@ rate_with_bare_receiver() {
 measure_wal() {
   local before bare plain streamed after began period from to copies
   start_database
-  run_in db sh -c 'echo "host replication all all md5" >>$PGDATA/pg_hba.conf'
+  run_in db sh -c 'echo "host replication all all md5" >>/var/lib/postgresql/data/pg_hba.conf'
   quietly sql db 'select pg_reload_conf()'
   run_in db pgbench -U postgres --no-vacuum --client 4 --time 86400 >/dev/null 2>&1 &
   disown
