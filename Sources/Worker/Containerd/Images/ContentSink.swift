@@ -60,7 +60,8 @@ struct ContentSink: BlobSink {
       guard let existing = Ingest.existingBlob(in: error) else {
         throw WarrenError(error.code, error.message, cause: ContentRefused())
       }
-      try await content.label(existing, labels)
+      // Only the expected blob is under a lease. Any other may have been collected already, so it cannot be labelled.
+      if existing == descriptor.digest { try await content.label(existing, labels) }
       received = existing
     }
     // Other bytes are stored under their own digest, and under no lease, so the next collection removes them.
