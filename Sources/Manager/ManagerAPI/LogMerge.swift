@@ -35,8 +35,12 @@ struct LogMerge {
     while !batch.isFull, let index = sources.indices.min(by: { time(at: $0) < time(at: $1) }),
       let line = sources[index].lines.popFirst()
     {
-      batch.append(line, of: sources[index].origin)
-      if sources[index].last?.advance(to: line.at) == nil { sources[index].last = LogMark(at: line.at, isTail: isTail) }
+      if line.isNotice {
+        batch.append(line)
+      } else {
+        batch.append(line, of: sources[index].origin)
+        sources[index].last.advance(to: line.at, isTail: isTail)
+      }
       if sources[index].lines.isEmpty { break }
     }
     return batch.isEmpty ? nil : batch

@@ -3,6 +3,7 @@ import ClusterStore
 import Dispatching
 package import GRPCCore
 import ManagerCore
+import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
@@ -18,32 +19,28 @@ extension ManagerAPI {
         .invalidArgument, "the log request is not valid; exactly one of task and service is needed; give one of the two"
       )
     }
-    let query = LogQuery(
-      follow: request.follow, tail: request.hasTail ? Int(request.tail) : nil,
-      since: request.hasSince ? Timestamp(wire: request.since) : nil,
-      until: request.hasUntil && !request.follow ? Timestamp(wire: request.until) : nil)
     let output = LogOutput(response: response, acceptsBatches: request.acceptsBatches)
     _ = try await currentView()
     try await context.whileConnected {
       let (view, changes) = store.watch([.task, .service])
       if request.service.isEmpty {
         let task = try view.findTask(request.task)
-        return try await send(task, query, to: output)
+        return try await send(task, request.query(of: task), to: output)
       }
       let service = try view.findService(request.service)
       let skipped = Set(request.skippedTasks)
       let wanted = view.tasksAndRuns(ofService: service.id).filter { !skipped.contains($0.id.rawValue) }
       let tasks = Self.readable(wanted).sorted(on: \.listingKey)
       _ = consume view
-      let history = try await sendHistory(of: tasks, query, to: output)
+      let history = try await sendHistory(of: tasks, request, to: output)
       // Report unreachable nodes last, so that the client still gets the lines from the reachable nodes.
       for (_, absence) in history.absences.sorted(on: \.key) {
-        if !query.follow { throw absence }
+        if !request.follow { throw absence }
         try await response.write(LogLine(at: .epoch, stream: .stderr, bytes: Array(absence.description.utf8)).wire)
       }
-      if !query.follow { return }
+      if !request.follow { return }
       let rest: @Sendable () async throws -> Void = {
-        try await follow(service, tasks, after: history, query, changes, to: output)
+        try await follow(service, tasks, after: history, request, changes, to: output)
       }
       if history.absences.isEmpty { return try await rest() }
       try await withCancellation(when: { try await comeback(of: Set(history.absences.keys)) }, rest)
@@ -83,8 +80,7 @@ extension ManagerAPI {
     for try await lines in try await lines(of: task, query) {
       var batch = LogBatch()
       for line in lines {
-        // A line without a time is a notice from the node, not output of the task.
-        if line.at == .epoch {
+        if line.isNotice {
           batch.append(line)
         } else if repeated?.covers(line.at) != true {
           repeated = nil
@@ -113,14 +109,14 @@ extension ManagerAPI {
     var absences: [NodeID: WarrenError] = [:]
   }
 
-  private func sendHistory(of tasks: [ClusterTask], _ query: LogQuery, to output: LogOutput)
+  private func sendHistory(of tasks: [ClusterTask], _ request: Warren_V1_ServiceLogsRequest, to output: LogOutput)
     async throws -> History
   {
-    var merge = LogMerge(isTail: query.tail != nil)
+    var merge = LogMerge(isTail: request.hasTail)
     var history = History()
-    var past = query
-    past.follow = false
     for task in tasks {
+      var past = request.query(of: task)
+      past.follow = false
       do {
         // The node may already have deleted an old task's log.
         guard let lines = try await unlessMissing({ try await lines(of: task, past) }) else { continue }
@@ -151,13 +147,15 @@ extension ManagerAPI {
 
   /// Streams new lines until the service and its tasks are gone.
   private func follow(
-    _ service: ClusterService, _ tasks: [ClusterTask], after history: History, _ query: LogQuery, _ changes: StoreWatch,
+    _ service: ClusterService, _ tasks: [ClusterTask], after history: History, _ request: Warren_V1_ServiceLogsRequest,
+    _ changes: StoreWatch,
     to output: LogOutput
   ) async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
       func start(_ task: ClusterTask, tail: Int? = nil) {
         let last = history.last[task.id]
-        let query = LogQuery(follow: true, tail: tail, since: last?.at ?? query.since)
+        // With `since`, the node says so if the log has lost its start before the node has opened it.
+        let query = LogQuery(follow: true, tail: tail, since: last?.at ?? request.query(of: task).since ?? .epoch)
         group.addTask {
           do { _ = try await unlessMissing { try await send(task, query, after: last, to: output) } } catch {
             // Make the loop below fail, which fails the call, so that a task's lines never go missing silently.
@@ -170,7 +168,7 @@ extension ManagerAPI {
       // If the client asked for `tail: 0`, no history was sent, so there is no line to resume from. Pass `tail: 0`
       // again, or the node would send the whole log.
       for task in tasks where !task.status.state.isTerminal && !history.unread.contains(task.id) {
-        start(task, tail: query.tail == 0 ? 0 : nil)
+        start(task, tail: request.query(of: task).tail == 0 ? 0 : nil)
       }
       for try await event in changes {
         for change in event.changes {
@@ -184,6 +182,15 @@ extension ManagerAPI {
       }
       throw Self.stopping
     }
+  }
+}
+
+extension Warren_V1_ServiceLogsRequest {
+  fileprivate func query(of task: ClusterTask) -> LogQuery {
+    let start = taskSince[task.id.rawValue] ?? (hasSince ? since : nil)
+    return LogQuery(
+      follow: follow, tail: hasTail ? Int(tail) : nil, since: start.map { Timestamp(wire: $0) },
+      until: hasUntil && !follow ? Timestamp(wire: until) : nil)
   }
 }
 

@@ -65,6 +65,11 @@ static void rotate(struct log_file *file) {
   char from[PATH_MAX];
   char to[PATH_MAX];
   close_current(file);
+  make_path(from, file, file->most_files - 1);
+  if (access(from, F_OK) == 0 && snprintf(to, PATH_MAX, "%s/" LOG_DROPPED_MARK, file->directory) < PATH_MAX) {
+    int mark = open(to, O_WRONLY | O_CREAT | O_CLOEXEC, 0640);
+    if (mark >= 0) close(mark);
+  }
   for (int64_t index = file->most_files - 1; index > 0; index--) {
     make_path(from, file, index - 1);
     make_path(to, file, index);

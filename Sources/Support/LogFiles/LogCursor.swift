@@ -1,4 +1,5 @@
 import CLinux
+import CLogWriter
 import ClusterModel
 import Glibc
 
@@ -7,13 +8,14 @@ actor LogCursor {
   private static let chunk = 64 << 10
   /// The size limit for a line that is joined from several records. A longer line is returned in parts.
   private static let mostJoinedBytes = 1 << 20
-  /// The file that was being read has been deleted, and those that came after it may have been deleted too.
+  /// A rotation has deleted a file that the reader may have needed.
   private static let gapNotice = LogLine(
     at: .epoch, stream: .stderr,
     bytes: Array("lines may be missing, because a log was rotated faster than it was read; raise max-size".utf8))
 
   private let directory: String
   private let query: LogQuery
+  private let notesGaps: Bool
   private let finished: @Sendable () async -> Bool
 
   private var started = false
@@ -31,7 +33,8 @@ actor LogCursor {
   private var lines: ArraySlice<LogLine> = []
   private var backoff = ExponentialBackoff(.milliseconds(20)...(.milliseconds(250)))
 
-  init(directory: String, query: LogQuery, finished: @escaping @Sendable () async -> Bool) {
+  init(directory: String, query: LogQuery, notesGaps: Bool, finished: @escaping @Sendable () async -> Bool) {
+    self.notesGaps = notesGaps
     self.directory = directory
     self.query = query
     self.finished = finished
@@ -130,8 +133,13 @@ actor LogCursor {
     // The file may have grown between the last read and its rotation.
     if readChunk() { return true }
     let current = files.firstIndex { descriptor >= 0 && $0.inode == inode }
-    if query.follow, descriptor >= 0, current == nil { parsed = [Self.gapNotice] }
-    return files[(current.map { $0 + 1 } ?? 0)...].contains { open($0.inode) }
+    // A reader that starts at the oldest file misses something only if it asked for the lines since a time.
+    let startsLate = notesGaps && query.since != nil && access("\(directory)/\(LOG_DROPPED_MARK)", F_OK) == 0
+    let hasGap = descriptor >= 0 ? current == nil : startsLate
+    let next = files[(current.map { $0 + 1 } ?? 0)...]
+    let opened = next.firstIndex { open($0.inode) }
+    if notesGaps || query.follow, hasGap || opened != next.startIndex { parsed = [Self.gapNotice] }
+    return opened != nil
   }
 
   private func join(_ record: LogRecord) -> LogLine? {

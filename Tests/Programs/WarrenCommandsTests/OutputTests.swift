@@ -73,20 +73,24 @@ import WarrenProto
     func entry(_ task: String, _ nanos: Int32) -> Warren_V1_LogEntry {
       .with { ($0.taskID, $0.at) = (task, .init(seconds: 7, nanos: nanos)) }
     }
-    let position = LogPosition(isTail: false)
-    let request = Warren_V1_ServiceLogsRequest.with { ($0.service, $0.follow, $0.tail) = ("web", true, 3) }
+    let position = LogPosition()
+    let request = Warren_V1_ServiceLogsRequest.with { ($0.service, $0.follow) = ("web", true) }
     #expect(position.resumed(request) == request)
     #expect(
       position.advance(to: entry("a", 5)) && position.advance(to: entry("b", 2)) && position.advance(to: entry("a", 6)))
     #expect(position.advance(to: entry("a", 6)), "what is written at once has one time")
     let resumed = position.resumed(request)
-    #expect(!resumed.hasTail && resumed.since == .init(seconds: 7, nanos: 2) && resumed.follow)
+    #expect(resumed.taskSince == ["a": .init(seconds: 7, nanos: 6), "b": .init(seconds: 7, nanos: 2)])
+    #expect(!resumed.hasSince && resumed.follow, "a task that has printed nothing is read from its start")
     #expect(!position.advance(to: entry("b", 2)), "it was printed")
     #expect(!position.advance(to: entry("a", 6)) && !position.advance(to: entry("a", 6)), "both were printed")
     #expect(position.advance(to: entry("a", 6)) && position.advance(to: entry("a", 4)), "its clock was set back")
     #expect(position.advance(to: entry("b", 3)) && position.advance(to: entry("c", 1)))
     let news = ["n1 is away", "n1 is away", "n2 is away"].map { position.isNews($0) }
     #expect(news == [true, false, true])
+    var tail = request
+    tail.tail = 3
+    #expect(!position.resumed(tail).hasTail && position.resumed(tail).since == .init(seconds: 7, nanos: 5))
   }
 
   @Test func `JSON output sorts the keys of a protobuf Struct`() throws {

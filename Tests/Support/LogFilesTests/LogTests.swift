@@ -213,6 +213,22 @@ import Testing
     }
   }
 
+  @Test func aReaderIsToldIfTheLogNoLongerReachesBackToItsStart() async throws {
+    try await withDirectory { () async throws in
+      var file = LogFile(directory: directory, limits: limits(bytes: 1, files: 2))
+      defer { file.close() }
+      func starts(since: Timestamp?) async throws -> [String] {
+        try await LogReader(directory: directory, notesGaps: true).lines(LogQuery(since: since))
+          .reduce(into: []) { $0.append(String(decoding: $1.bytes.prefix(5), as: UTF8.self)) }
+      }
+      for line in ["a", "b"] { file.append(record(line)) }
+      #expect(try await starts(since: .epoch) == ["a", "b"])
+      file.append(record("c"))
+      #expect(try await starts(since: .epoch) == ["lines", "b", "c"])
+      #expect(try await starts(since: nil) == ["b", "c"])
+    }
+  }
+
   @Test func aFollowerThatRotationHasOvertakenIsToldOfTheGap() async throws {
     try await withDirectory { () async throws in
       var file = LogFile(directory: directory, limits: limits(bytes: 1, files: 2))

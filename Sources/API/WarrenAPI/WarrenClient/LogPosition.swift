@@ -1,23 +1,25 @@
 import ClusterModel
+import FoundationEssentials
+import SwiftProtobuf
 import Synchronization
 import WarrenProto
 
-/// Remembers the last printed line of each task's log, so that `logs --follow` can resume after a lost connection.
+/// How far a reader has got in each task's log. It is the only place where a client keeps that.
 final class LogPosition: Sendable {
   private struct State {
     var last: [String: LogMark] = [:]
     /// Each task's last printed line at the time of a reconnect. The server resends lines up to it; they are skipped.
     var repeated: [String: LogMark] = [:]
+    /// Whether the current call skips the start of the logs.
+    var isTail = false
+    /// Where a request for the last lines began: at its first line, or at its first call if it asked for none.
+    var start: Timestamp?
   }
 
   private let state = Mutex(State())
-  private let isTail: Bool
   private let heardAt = Mutex<ContinuousClock.Instant?>(nil)
 
   private let notes = Mutex<Set<String>>([])
-
-  /// - Parameter isTail: whether only the last lines of the logs were requested, as with `--tail`.
-  init(isTail: Bool) { self.isTail = isTail }
 
   /// When a daemon last answered; nil if none has answered yet.
   var heard: ContinuousClock.Instant? { heardAt.withLock { $0 } }
@@ -34,22 +36,28 @@ final class LogPosition: Sendable {
         if state.repeated[task]?.covers(time) == true { return false }
         state.repeated[task] = nil
       }
-      if state.last[task]?.advance(to: time) == nil { state.last[task] = LogMark(at: time, isTail: isTail) }
+      let isTail = state.isTail
+      state.last[task].advance(to: time, isTail: isTail)
+      if state.start == nil { state.start = time }
       return true
     }
   }
 
-  /// Returns the request to send after a reconnect. It starts at the last printed line of the task that is furthest
-  /// behind, so that no task's lines are missed.
+  /// Returns the request for the next call, in which each task's log begins at its last printed line.
   func resumed(_ request: Warren_V1_ServiceLogsRequest) -> Warren_V1_ServiceLogsRequest {
-    let oldest = state.withLock { state in
-      state.repeated = state.last
-      return state.last.values.map(\.at).min()
-    }
-    guard let oldest else { return request }
     var request = request
-    request.clearTail()
-    request.since = oldest.wire
+    state.withLock { state in
+      state.repeated = state.last
+      request.taskSince = state.last.mapValues(\.at.wire)
+      if request.hasTail, let start = state.start {
+        // Asking for the last lines again would leave a gap after those that have been printed.
+        request.clearTail()
+        request.since = start.wire
+      } else if request.hasTail, request.tail == 0 {
+        state.start = Timestamp(wire: Google_Protobuf_Timestamp(date: Date()))
+      }
+      state.isTail = request.tail > 0
+    }
     return request
   }
 }

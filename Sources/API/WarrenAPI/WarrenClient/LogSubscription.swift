@@ -2,7 +2,7 @@ import ClusterModel
 package import GRPCCore
 package import WarrenProto
 
-/// Streams the logs of a service or task. No line is delivered twice, even after a reconnect.
+/// Streams the logs of a service or task. No line is delivered twice, even after a reconnect or in a later `run`.
 package struct LogSubscription: Sendable {
   /// A function that connects to the cluster and calls `body` with the client.
   package typealias Connect = @Sendable (_ body: (WarrenClient) async throws -> Void) async throws -> Void
@@ -11,6 +11,7 @@ package struct LogSubscription: Sendable {
   let onEntries: @Sendable ([Warren_V1_LogEntry]) async throws -> Void
   /// Receives notes that explain why lines are missing.
   let onNote: @Sendable (String) async -> Void
+  private let position = LogPosition()
 
   /// How long to keep reconnecting to an unreachable daemon before giving up.
   private static let reconnectTimeout = Duration.seconds(60)
@@ -28,11 +29,10 @@ package struct LogSubscription: Sendable {
   package func run(_ request: Warren_V1_ServiceLogsRequest, _ options: CallOptions, connect: Connect) async throws {
     var request = request
     request.acceptsBatches = true
-    let position = LogPosition(isTail: request.hasTail)
     while true {
       let begun = ContinuousClock.now
       do {
-        return try await connect { try await stream(position.resumed(request), $0, options, position) }
+        return try await connect { try await stream(request, $0, options) }
       } catch let error as WarrenError where error.code == .permissionDenied && request.acceptsBatches {
         // An older manager refuses a field that it does not know, except from an administrator.
         request.acceptsBatches = false
@@ -42,7 +42,7 @@ package struct LogSubscription: Sendable {
         // If the stream failed right after it opened, the daemon is up and one task's log is unreachable. Keep
         // retrying, which still delivers the other tasks' logs.
         let isPartial = heard > begun && heard - begun < Self.brief
-        if isPartial { await note("\(error)", position) }
+        if isPartial { await note("\(error)") }
         // A daemon's restart takes under a second. Retrying faster than this would only slow the restart down.
         try await Task.sleep(for: isPartial ? .seconds(2) : .milliseconds(300))
       }
@@ -50,16 +50,19 @@ package struct LogSubscription: Sendable {
   }
 
   private func stream(
-    _ request: Warren_V1_ServiceLogsRequest, _ client: WarrenClient, _ options: CallOptions, _ position: LogPosition
+    _ request: Warren_V1_ServiceLogsRequest, _ client: WarrenClient, _ options: CallOptions
   ) async throws {
-    try await client.stream { stub in
+    var request = position.resumed(request)
+    // A manager that refuses batches is too old for this field too. It sends the printed lines again.
+    if !request.acceptsBatches { request.taskSince = [:] }
+    try await client.stream { [request] stub in
       try await stub.serviceLogs(request, options: options) { response in
         // The reconnect timeout counts from the last contact, so record that contact when the stream ends.
         defer { if case .success = response.accepted { position.hear() } }
         for try await message in response.messages {
           let entries = try message.entries()
           for entry in entries where entry.taskID.isEmpty {
-            await note(String(decoding: entry.line, as: UTF8.self), position)
+            await note(String(decoding: entry.line, as: UTF8.self))
           }
           let new = entries.filter { !$0.taskID.isEmpty && position.advance(to: $0) }
           if !new.isEmpty { try await onEntries(new) }
@@ -72,7 +75,7 @@ package struct LogSubscription: Sendable {
     (error as? WarrenError)?.code == .unavailable || (error as? RPCError)?.code == .unavailable
   }
 
-  private func note(_ text: String, _ position: LogPosition) async {
+  private func note(_ text: String) async {
     if position.isNews(text) { await onNote(text) }
   }
 }

@@ -19,35 +19,6 @@ struct ProjectLogs: Sendable {
   var keepsStreams = false
   var includes: @Sendable (Warren_V1_LogEntry) -> Bool = { _ in true }
 
-  /// How far the logs of one service have been read.
-  private final class Reading: Sendable {
-    let request: Warren_V1_ServiceLogsRequest
-    let serviceName: String
-    /// The position in each task's log, by task id.
-    let marks = Mutex<[String: LogMark]>([:])
-    /// The positions at which the current call began. They are used up as its lines are skipped.
-    let printed = Mutex<[String: LogMark]>([:])
-
-    init(of serviceID: String, named name: String, _ request: Warren_V1_ServiceLogsRequest) {
-      var request = request
-      request.service = serviceID
-      self.request = request
-      serviceName = name
-    }
-
-    /// Advances the positions, and returns the entries that no earlier call has printed.
-    func record(_ entries: [Warren_V1_LogEntry], isTail: Bool) -> [Warren_V1_LogEntry] {
-      entries.filter { entry in
-        let time = Timestamp(wire: entry.at)
-        if printed.withLock({ $0.isEmpty ? false : $0[entry.taskID]?.covers(time) }) == true { return false }
-        marks.withLock { marks in
-          if marks[entry.taskID]?.advance(to: time) == nil { marks[entry.taskID] = LogMark(at: time, isTail: isTail) }
-        }
-        return true
-      }
-    }
-  }
-
   /// Keeps the long lines of two services from interleaving.
   private static let output = Mutex(())
 
@@ -55,8 +26,9 @@ struct ProjectLogs: Sendable {
   func print(_ client: WarrenClient) async throws {
     var failure: (any Error)?
     for service in services {
-      let reading = Reading(of: service.id, named: service.spec.name, request)
-      do { try await read(reading, reading.request, over: client) } catch { failure = error }
+      var request = request
+      request.service = service.id
+      do { try await subscription().run(request, .defaults) { try await $0(client) } } catch { failure = error }
     }
     if let failure { throw failure }
   }
@@ -67,64 +39,48 @@ struct ProjectLogs: Sendable {
     during body: (_ add: (ProjectContainer) -> Void) async throws -> Value
   ) async throws -> Value {
     Terminal.endWithReader()
-    var readings = services.map { Reading(of: $0.id, named: $0.spec.name, request) }
+    var followed = Set(services.map(\.id))
     var whole = request
     whole.clearTail()
-    let result = await withTaskGroup(of: Void.self, returning: Result<Value, any Error>.self) { group in
+    return try await withTaskGroup(of: Void.self, returning: Result<Value, any Error>.self) { group in
       defer { group.cancelAll() }
-      for reading in readings { group.addTask { await follow(reading) } }
+      for service in services { group.addTask { await follow(service.id, named: service.spec.name, request) } }
       do {
         return .success(
-          try await body { container in
-            let id = container.task.serviceID.rawValue
-            if readings.contains(where: { $0.request.service == id }) { return }
-            let reading = Reading(of: id, named: container.task.serviceName, whole)
-            readings.append(reading)
-            group.addTask { await follow(reading) }
+          try await body { [whole] container in
+            let task = container.task
+            guard followed.insert(task.serviceID.rawValue).inserted else { return }
+            group.addTask { await follow(task.serviceID.rawValue, named: task.serviceName, whole) }
           })
       } catch { return .failure(error) }
+    }.get()
+  }
+
+  /// Follows one service until the task is cancelled, and then prints the lines that had not arrived yet.
+  private func follow(_ serviceID: String, named name: String, _ request: Warren_V1_ServiceLogsRequest) async {
+    let subscription = subscription()
+    let read = { @Sendable (follows: Bool) in
+      var request = request
+      request.service = serviceID
+      request.follow = follows
+      try await subscription.run(request, .defaults) { try await project.options.withClient($0) }
     }
-    for reading in readings { await finish(reading) }
-    return try result.get()
-  }
-
-  private func follow(_ reading: Reading) async {
-    var following = reading.request
-    following.follow = true
-    await reportingFailure(of: reading) { try await read(reading, following) }
-  }
-
-  private func finish(_ reading: Reading) async {
-    var rest = reading.request
-    // The last lines of the log would leave a gap after those that have been printed.
-    if rest.hasTail, let since = reading.marks.withLock({ $0.values.map(\.at).min() }) {
-      rest.clearTail()
-      rest.since = since.wire
-    }
-    await reportingFailure(of: reading) { try await read(reading, rest) }
-  }
-
-  private func reportingFailure(of reading: Reading, _ work: () async throws -> Void) async {
-    do { try await work() } catch {
-      if Task.isCancelled || error is ExitCode || ErrorKind(error) == .notFound { return }
-      Terminal.notes(["lines of \(reading.serviceName) may be missing; \(error)"])
+    do {
+      // A new `Task` is not cancelled with this one. A tail cannot be resumed among its first lines, so read it whole.
+      if request.tail > 0 { try? await Task { try await read(false) }.value }
+      do { try await read(true) } catch  where Task.isCancelled {}
+      if Task.isCancelled { try await Task { try await read(false) }.value }
+    } catch {
+      if !(error is ExitCode) { Terminal.notes(["lines of \(name) may be missing; \(error)"]) }
     }
   }
 
-  /// Prints the lines that no earlier call has printed.
-  /// - Parameter client: nil makes a new connection, and another after each restart of the daemon.
-  private func read(
-    _ reading: Reading, _ request: Warren_V1_ServiceLogsRequest, over client: WarrenClient? = nil
-  ) async throws {
-    reading.printed.withLock { printed in printed = reading.marks.withLock { $0 } }
+  private func subscription() -> LogSubscription {
     let width = services.map { label(of: $0.spec.name, number: "1").count }.max() ?? 0
-    try await LogSubscription { entries in
-      let new = reading.record(entries, isTail: request.hasTail).filter(includes)
-      try Self.output.withLock { _ in try show(new, width: width) }
+    return LogSubscription { entries in
+      try Self.output.withLock { _ in try show(entries.filter(includes), width: width) }
     } onNote: {
       Terminal.notes([$0])
-    }.run(request, .defaults) { body in
-      if let client { try await body(client) } else { try await project.options.withClient(body) }
     }
   }
 

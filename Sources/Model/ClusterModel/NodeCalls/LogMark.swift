@@ -24,3 +24,10 @@ package struct LogMark: Sendable, Equatable {
     return count >= 0
   }
 }
+
+extension LogMark? {
+  /// Records that the next line has been read, which may be the first.
+  package mutating func advance(to time: Timestamp, isTail: Bool) {
+    if self?.advance(to: time) == nil { self = LogMark(at: time, isTail: isTail) }
+  }
+}

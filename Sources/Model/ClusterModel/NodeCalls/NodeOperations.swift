@@ -79,6 +79,9 @@ package struct LogLine: Sendable, Equatable {
     self.stream = stream
     self.bytes = bytes
   }
+
+  /// Whether the line says why others are missing, and is not a container's output.
+  package var isNotice: Bool { at == .epoch }
 }
 
 package struct ExecCommand: Sendable, Equatable {

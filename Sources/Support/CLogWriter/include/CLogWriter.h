@@ -20,6 +20,9 @@ enum {
   LOG_MOST_LINE_BYTES = 64 << 10,
 };
 
+/// An empty file of this name in a log's directory says that a rotation has deleted the log's first records.
+#define LOG_DROPPED_MARK ".dropped"
+
 /// A growing array of bytes. All zeros is an empty one.
 struct log_buffer {
   uint8_t *bytes;

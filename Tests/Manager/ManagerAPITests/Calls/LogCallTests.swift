@@ -50,6 +50,15 @@ import WarrenProto
           $0.since = Timestamp(seconds: 4).wire
         })
       #expect(since.map(Self.text) == ["d", "f"])
+      fixture.node.setLog(of: "t3", [Self.line(0, "lines may be missing")])
+      let resumed = try await Self.read(
+        client,
+        .with {
+          $0.service = "web"
+          $0.taskSince = ["t1": Timestamp(seconds: 6).wire]
+        })
+      #expect(resumed.map(Self.text) == ["lines may be missing", "b", "c", "e", "f"])
+      #expect(resumed.first?.taskID == "", "a node's notice is no line of the task")
     }
   }
 
