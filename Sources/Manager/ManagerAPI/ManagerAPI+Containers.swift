@@ -10,6 +10,7 @@ extension ManagerAPI {
   package func copyFromTask(
     request: Warren_V1_CopyFromTaskRequest, response: RPCWriter<Warren_V1_CopyFromTaskResponse>, context: ServerContext
   ) async throws {
+    try await requireData(at: request.path, of: request.task, isSource: true)
     try await onNode(of: request.task, naming: request.path, context) { node, task in
       try await node.copy(CopySource(wire: request), from: task) { piece in
         try await response.write(.with { $0.chunk = Data(piece) })
@@ -33,6 +34,7 @@ extension ManagerAPI {
         }
       }
     }
+    try await requireData(at: start.path, of: start.task, isSource: false)
     try await onNode(of: start.task, naming: start.path + start.sourceName, context) { node, task in
       try await node.copy(archive, to: CopyDestination(wire: start), in: task)
     }
@@ -55,6 +57,30 @@ extension ManagerAPI {
       try await $0.send(signal: request.signal, to: $1)
     }
     return Warren_V1_SignalTaskResponse()
+  }
+
+  /// Refuses a copy that would miss the data of a run. A run that has ended no longer holds its volumes.
+  private func requireData(at path: String, of id: String, isSource: Bool) async throws {
+    let view = try await currentView()
+    let task = try view.findTask(id)
+    guard task.run != nil, task.status.state.isTerminal else { return }
+    let path = "/\(path)".normalisedPath
+    if let target = task.status.anonymousVolumes.first(where: { isSource ? path.overlaps(path: $0) : path.isWithin($0) }
+    ) {
+      throw WarrenError(
+        .failedPrecondition,
+        "nothing was copied; the anonymous volume at \(target) went to the trash when \(task.displayName) ended; "
+          + "see: warren volume list --deleted")
+    }
+    let lost = (task.volumes + task.paths).first { binding in
+      guard let record = view.volume(binding.volumeID), !binding.isSealed else { return true }
+      return record.dataID != binding.dataID || record.transfer != nil || record.disposal != nil
+    }
+    guard let lost else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "nothing was copied; \(task.displayName) has ended, and can no longer mount \(lost.target); "
+        + "copy from a container of 'warren docker create'")
   }
 
   /// Runs `body` with the operations of the task's node. Checking the task's state is left to that node, which sees

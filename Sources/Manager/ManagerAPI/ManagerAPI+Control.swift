@@ -18,12 +18,7 @@ extension ManagerAPI {
       default: throw WarrenError(.invalidArgument, "no known action is given; use stop, start, restart or kill")
       }
     let grace = request.hasGrace ? Duration(wire: request.grace) : nil
-    if let grace, grace < .zero || grace > .seconds(24 * 3600) {
-      throw WarrenError(.invalidArgument, "the stop timeout is out of range; nothing was changed; use 0s to 24h")
-    }
-    if !request.signal.isEmpty, !LinuxNames.isSignal(request.signal) {
-      throw WarrenError(.invalidArgument, "unknown signal \(request.signal.quoted); use for example SIGINT")
-    }
+    try ServiceControl.validate(grace: grace, signal: request.signal)
     let names =
       request.stack.isEmpty
       ? request.services

@@ -45,7 +45,8 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_EndRunResponse {
     try await store.update { transaction in
       try RunEnd.endRun(
-        try transaction.view.findTask(request.task), removing: request.remove, now: store.now(), in: &transaction)
+        try transaction.view.findTask(request.task), removing: request.remove,
+        control: request.hasControl ? ServiceControl(wire: request.control) : nil, now: store.now(), in: &transaction)
     }
     return Warren_V1_EndRunResponse()
   }

@@ -1,8 +1,8 @@
 import ClusterModel
-import WarrenProto
+package import WarrenProto
 
 extension ServiceControl {
-  init(wire: Warren_V1_ServiceControl) {
+  package init(wire: Warren_V1_ServiceControl) {
     self.init()
     isStopped = wire.stopped
     generation = wire.generation

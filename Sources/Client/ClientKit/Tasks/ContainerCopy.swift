@@ -68,7 +68,9 @@ package struct ContainerCopy: Sendable {
     func hasFiles(_ task: Warren_V1_Task) -> Bool {
       let status = task.status
       let hasExited = (status.state == .waiting || status.state.isTerminal) && status.hasLastExit
-      let keepsFiles = task.spec.container.options.keepFiles && task.desiredState == .running && !task.hasRun
+      let keepsFiles =
+        task.hasRun
+        ? task.isOneOff && !task.run.remove : task.spec.container.options.keepFiles && task.desiredState == .running
       return status.state == .running || status.state == .waiting && status.stopped || hasExited && keepsFiles
     }
     let advice = "see: warren service ps \(service)"

@@ -136,7 +136,10 @@ extension Warren_V1_Task {
       Terminal.safeNote("error: \(message)")
       return reason.contains(/not found|no such file/) ? 127 : 126
     }
-    if status.state == .complete || status.state == .failed && cause == .exited { return seen }
+    // After `docker stop`, the command's own status counts, as in Docker.
+    if status.state == .complete || status.state == .failed && cause == .exited || isOneOff && control.stopped {
+      return seen
+    }
     Terminal.safeNote("error: \(displayName) did not finish; \(reason)")
     return seen == 0 ? 1 : seen
   }

@@ -57,7 +57,7 @@ struct ContainerIndex {
   func lookUp(_ text: String) throws(WarrenError) -> ProjectContainer? {
     let name = String(text.trimmingPrefix("/"))
     let tests: [(ProjectContainer) -> Bool] = [
-      { $0.name == name }, { $0.task.serviceName == name && $0.task.run == nil },
+      { $0.name == name || $0.task.swarmName == name }, { $0.task.serviceName == name && $0.task.run == nil },
       { "\($0.task.serviceName)_\($0.task.slot)" == name && $0.task.run == nil },
       { !name.isEmpty && $0.task.id.rawValue.hasPrefix(name) },
       { !name.isEmpty && earlierIDs(of: $0).contains { $0.rawValue.hasPrefix(name) } },
@@ -128,13 +128,27 @@ struct ContainerIndex {
   }
 
   /// Stops the one-off runs among these containers, and waits until they have ended.
-  func endRuns(among named: [ProjectContainer], removing: Bool = false) async throws {
-    for container in named where container.task.run != nil {
-      var request = Warren_V1_EndRunRequest()
-      request.task = container.task.id.rawValue
-      request.remove = removing
+  /// - Parameter removing: kills them, as `docker rm --force` does, and removes them.
+  func endRuns(
+    among named: [ProjectContainer], removing: Bool = false, seconds: Int32? = nil, signal: String = ""
+  ) async throws {
+    let runs = named.map(\.task).filter { $0.run != nil }
+    if runs.isEmpty { return }
+    var request = Warren_V1_EndRunRequest()
+    request.remove = removing
+    // An older manager can only stop a run with the run's own settings.
+    if seconds != nil || !signal.isEmpty { try FeatureLevel.survival.require(ofManagersAmong: nodes) }
+    if (try? FeatureLevel.survival.require(ofManagersAmong: nodes)) != nil {
+      request.control.kill = removing
+      request.control.signal = signal
+      if let seconds { request.control.grace = StopTimeout.grace(seconds: seconds).wire }
+    }
+    for run in runs {
+      request.task = run.id.rawValue
       _ = try await client.call { [request] in try await $0.endRun(request, options: options.callOptions) }
-      _ = try await RunWatch(client: client, options: options, first: container.task.wire).wait(until: .complete)
+    }
+    for run in runs {
+      _ = try await RunWatch(client: client, options: options, first: run.wire).wait(until: .complete)
     }
   }
 

@@ -17,7 +17,10 @@ struct ExitWait: Sendable {
 
   /// Returns the status of the container's next exit, or of its last one if it will not run again.
   func nextExit(of task: ClusterTask) async throws -> Int32 {
-    try await exit(of: task.id, after: task.status.lastExit)
+    if task.run == nil { return try await exit(of: task.id, after: task.status.lastExit) }
+    // A poll could miss the exit of a run with `--rm`, which its client removes at once.
+    let status = try await RunWatch(client: client, options: options, first: task.wire).wait(until: .complete).status
+    return status.hasLastExit ? status.lastExit.code & 0xFF : Self.removed
   }
 
   /// Prints the logs and forwards SIGINT and SIGTERM until the container exits, and returns its status.

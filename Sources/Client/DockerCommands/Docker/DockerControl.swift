@@ -23,11 +23,7 @@ struct DockerStop: AsyncParsableCommand {
     try await ContainerIndex.connected { index in
       let named = try containers.map(index.findEvenIfUnstarted)
       try await index.control(.stop, named, seconds: timeout, signal: signal)
-      for run in named where run.task.run != nil && run.state == .running && !signal.isEmpty {
-        try await ServiceControlCall(client: index.client, options: index.options)
-          .send(signal, toTask: run.task.id.rawValue)
-      }
-      try await index.endRuns(among: named)
+      try await index.endRuns(among: named, seconds: timeout, signal: signal)
     }
     containers.forEach(Terminal.safeLine)
   }
@@ -51,6 +47,7 @@ struct DockerRestart: AsyncParsableCommand {
       let named = try containers.map(index.findEvenIfUnstarted)
       try index.requireNoRun(among: named.filter { !index.canRunAsService($0) })
       try await index.control(.restart, named, seconds: timeout, signal: signal)
+      try await index.endRuns(among: named, seconds: timeout, signal: signal)
       try await index.runAsServices(among: named)
     }
     containers.forEach(Terminal.safeLine)

@@ -20,6 +20,16 @@ package struct ServiceControl: Hashable, Sendable {
   /// Whether the service was created without being started, as by `docker create`. Unlike a service that was stopped,
   /// it gets its tasks, so that files can be copied from and to their containers.
   package var isOnlyCreated: Bool { isStopped && generation == 0 }
+
+  /// Validates the grace period and the signal of a request to stop.
+  package static func validate(grace: Duration?, signal: String) throws(WarrenError) {
+    if let grace, grace < .zero || grace > .seconds(24 * 3600) {
+      throw WarrenError(.invalidArgument, "the stop timeout is out of range; nothing was changed; use 0s to 24h")
+    }
+    if !signal.isEmpty, !LinuxNames.isSignal(signal) {
+      throw WarrenError(.invalidArgument, "unknown signal \(signal.quoted); use for example SIGINT")
+    }
+  }
 }
 
 extension ClusterService {

@@ -2,8 +2,8 @@ import ClusterModel
 import Containerd
 import NIOConcurrencyHelpers
 
-/// Gives `cp` access to the files of a task that is stopped or has exited. It creates a container that is never started, so that `cp` sees
-/// the same mounts as the running task would.
+/// Gives `cp` access to the files of a task that is stopped or has exited. It creates a container that is never
+/// started, so that `cp` sees the same mounts as the running task would.
 ///
 /// That container uses the id of the task's next attempt. So it is not removed as a leftover, except after a crash.
 final class StoppedTaskAccess: Sendable {
@@ -25,7 +25,8 @@ final class StoppedTaskAccess: Sendable {
 
   func resume(with machine: TaskMachine, after removal: Task<Void, Never>?) {
     let hasExited =
-      [.waiting, .ended].contains(machine.phase) && machine.record.status.lastExit != nil && machine.isWanted
+      [.waiting, .ended].contains(machine.phase) && machine.record.status.lastExit != nil
+      && (machine.isWanted || machine.record.task.isKeptRun)
       && machine.container.task.retainsFiles
     let isStopped = hasExited || machine.phase == .waiting && machine.record.status.isStopped
     stopped.withLockedValue { $0 = isStopped ? Stopped(container: machine.container, removal: removal) : nil }
@@ -36,7 +37,8 @@ final class StoppedTaskAccess: Sendable {
   func withContainer(_ body: (_ id: String) async throws -> Void) async throws -> Bool {
     try await gate.enter()
     defer { gate.leave() }
-    guard let stopped = stopped.withLockedValue({ $0 }) else { return false }
+    guard var stopped = stopped.withLockedValue({ $0 }) else { return false }
+    if stopped.container.task.isKeptRun { stopped.container.task.dropWhatEndedWithRun() }
     await stopped.removal?.value
     try await around.awaitPredecessors(stopped.container.task) { _ in }
     do {
@@ -62,5 +64,25 @@ final class StoppedTaskAccess: Sendable {
       }
       try await around.lifecycle.remove(container)
     }.value
+  }
+}
+
+extension ClusterTask {
+  /// Leaves out what a run gives up at its end: its client, its network, its secrets and its anonymous volumes.
+  fileprivate mutating func dropWhatEndedWithRun() {
+    run?.isAttached = false
+    address = nil
+    spec.network = .none
+    spec.networks = []
+    spec.networkAliases = []
+    spec.networkOf = ""
+    spec.ports = []
+    spec.container.secrets = []
+    spec.container.configs = []
+    spec.container.secretEnv = []
+    spec.container.options.dockerAPIPaths = []
+    spec.container.mounts.removeAll(where: \.isAnonymousVolume)
+    // The node would create a new anonymous volume for each `VOLUME` of the image that has no mount.
+    spec.container.mounts += status.anonymousVolumes.map { Mount(kind: .tmpfs, target: $0) }
   }
 }

@@ -34,5 +34,5 @@ extension TaskMachine {
 
 extension ClusterTask {
   /// Whether the task's next container keeps the files that the previous one wrote.
-  var retainsFiles: Bool { spec.container.options.keepsFiles || status.wasStoppedOnRequest }
+  var retainsFiles: Bool { spec.container.options.keepsFiles || status.wasStoppedOnRequest || isKeptRun }
 }

@@ -115,8 +115,12 @@ package struct TaskMachine: Sendable {
     return TaskContainer(task: task, attempt: record.attempt)
   }
   var isWanted: Bool { record.task.isMeantToRun && !isForgotten }
-  /// Files that were left for a replacement are removed by that task, or else by the sweep for leftovers.
-  private var filesRemoval: [Action] { container.task.retainsFiles && !record.task.leavesFiles ? [.removeFiles] : [] }
+  /// Files that were left for a replacement are removed by that task, or else by the sweep for leftovers. The files of
+  /// a one-off command stay until it is forgotten.
+  private var filesRemoval: [Action] {
+    let isKept = record.task.leavesFiles || record.task.isKeptRun && !isForgotten
+    return container.task.retainsFiles && !isKept ? [.removeFiles] : []
+  }
 
   package mutating func handle(_ event: Event, now: Timestamp) -> [Action] {
     switch (event, phase) {
@@ -148,7 +152,9 @@ package struct TaskMachine: Sendable {
     case (.fetched(let fetch), _) where fetch.request == imageRequest:
       record.status.nextImage = fetch
       return [.report(record.status)]
-    case (.forgotten, .ended): return filesRemoval + [.forget]
+    case (.forgotten, .ended):
+      isForgotten = true
+      return filesRemoval + [.forget]
     // Ignore repeats of this event, which occur while a node is being removed. Each save would wait for the disk.
     case (.forgotten, _) where isForgotten: return []
     case (.forgotten, _):
@@ -383,18 +389,5 @@ package struct TaskMachine: Sendable {
     record.status.keep(TaskStatus(state: state, attempt: record.attempt, message: message), now: now)
     record.status.containerID = container.id
     return .report(record.status)
-  }
-}
-
-extension TaskStatus {
-  /// Copies the state, attempt and message from `other`. Clears the pid, address and health if the new state has none.
-  fileprivate mutating func keep(_ other: TaskStatus, now: Timestamp) {
-    if other.state != state || other.attempt != attempt { since = now }
-    state = other.state
-    attempt = other.attempt
-    message = other.message
-    if state != .running && state != .stopping { pid = 0 }
-    if state < .starting || state > .stopping { address = "" }
-    if state != .running { health = nil }
   }
 }

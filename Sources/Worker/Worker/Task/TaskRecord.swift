@@ -38,3 +38,20 @@ package struct TaskRecord: Sendable, Hashable {
     status = origin.task.status
   }
 }
+
+extension TaskStatus {
+  /// Copies the state, attempt and message from `other`. Clears the pid, address and health if the new state has none.
+  mutating func keep(_ other: TaskStatus, now: Timestamp) {
+    if other.state != state || other.attempt != attempt {
+      since = now
+      // Take the time before the process runs, because clients read the log from this time on.
+      if other.state == .starting { startedAt = now }
+    }
+    state = other.state
+    attempt = other.attempt
+    message = other.message
+    if state != .running && state != .stopping { pid = 0 }
+    if state < .starting || state > .stopping { address = "" }
+    if state != .running { health = nil }
+  }
+}
