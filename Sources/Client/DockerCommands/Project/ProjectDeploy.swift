@@ -76,13 +76,20 @@ struct ProjectDeploy {
     single.reportsOrphans = false
     single.intent.scope.names = [project.serviceName(key)]
     single.intent.scope.extraVolumes = mounts.map { "\(project.name)_\($0.prefix { $0 != ":" })" }
+    // The plan is that of a deploy, which would claim the service's ports. A run only borrows them.
+    let index = single.documents.services.firstIndex { $0.spec.name == project.serviceName(key) }
+    let ports = index.map { exchange(&single.documents.services[$0].spec.task.ports, with: []) } ?? []
     let plan = try await deployment.plan(single)
     try await LocalFileSender(client: client, options: project.options).send(plan)
     Terminal.notes(
       plan.preview.resolvedPaths.filter(\.volume.path.isEmpty).map {
         "what the run writes to \($0.target) goes to volume \($0.volume.name), not to this machine"
       })
-    return plan.commit
+    var commit = plan.commit
+    for (index, service) in commit.intent.services.enumerated() where service.spec.name == project.serviceName(key) {
+      commit.intent.services[index].spec.task.ports = ports.map(\.wire)
+    }
+    return commit
   }
 
   func commit(_ scope: Warren_V1_DeployScope) async throws -> Warren_V1_ApplyServicesResponse {
@@ -111,6 +118,7 @@ struct ProjectDeploy {
     if awaited.isEmpty { return }
     var wait = VerdictWait(for: awaited, client, project.options)
     wait.request.watch.jobs = spec.startsAfterCompletion
+    wait.request.watch.optional = spec.startsAfterOptional
     try await wait.wait()
   }
 

@@ -17,7 +17,6 @@ package enum NetworkRules {
   }
 
   /// Checks the networks and ports of a service's new template.
-  /// A service that only holds a run has no claim to its ports: they are checked when the run starts.
   /// - Throws: `notFound` for a network that does not exist, `alreadyExists` for a port that is taken.
   package static func bindNetworks(
     of spec: ServiceSpec, service: ServiceID, previous: ServiceSpec? = nil, in transaction: inout StoreTransaction
@@ -101,10 +100,6 @@ extension StoreView {
     }
     return nodes.keeper(of: port).map { "Warren itself on node \($0.id)" }
   }
-}
-
-extension ServiceSpec {
-  fileprivate var claimedPorts: [PublishedPort] { holdsOnlyRun ? [] : task.ports }
 }
 
 extension ClusterService {

@@ -36,6 +36,8 @@ extension Deploy {
     }
     if old == nil || old?.spec.labels[ServiceSpec.undeployedLabel] != nil {
       services[0].spec.labels[ServiceSpec.undeployedLabel] = "true"
+      // The store gives a mesh port to one service only, and a run never opens its ports on other nodes.
+      for index in services[0].spec.task.ports.indices { services[0].spec.task.ports[index].isMesh = false }
     }
     var relative = RelativePaths(plan: plan)
     if !services[0].relativeMounts.isEmpty { try relative.resolve(&services, in: &transaction) }

@@ -96,7 +96,7 @@ package struct IngressChange: Sendable {
         "no worker can run the proxy; nothing was changed; join one, or compare --constraint with 'warren node list'")
     }
     for service in view.services where !service.spec.isIngressProxy {
-      guard let port = service.spec.task.ports.first(where: { proxy.ports.contains(where: $0.conflicts) }) else {
+      guard let port = service.spec.claimedPorts.first(where: { proxy.ports.contains(where: $0.conflicts) }) else {
         continue
       }
       let live = view.placedTasks(of: service)

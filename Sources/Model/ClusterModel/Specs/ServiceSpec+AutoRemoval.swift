@@ -8,6 +8,10 @@ extension ServiceSpec {
 
   package var holdsOnlyRun: Bool { labels[Self.oneOffLabel] != nil && mode.replicas == 0 }
 
+  /// The ports that no other service may publish. A service that only `run` has made claims none: its ports are checked
+  /// when a run starts.
+  package var claimedPorts: [PublishedPort] { holdsOnlyRun || labels[Self.undeployedLabel] != nil ? [] : task.ports }
+
   /// Whether the service is deleted when its container exits. The label is ignored in a stack, because there the
   /// Compose file decides which services exist.
   package var isRemovedOnExit: Bool { labels[Self.autoRemoveLabel] != nil && stack == nil }

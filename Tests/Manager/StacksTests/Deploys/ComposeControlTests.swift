@@ -131,6 +131,19 @@ import WarrenProto
     #expect(try task("web").id == created.id && !task("web").control.isStopped)
   }
 
+  @Test mutating func aServiceThatOnlyARunHasMadeHoldsNoPort() throws {
+    var port = PublishedPort(hostPort: 80, containerPort: 80)
+    port.isMesh = true
+    let file = { (name: String) in StackFixture.File(services: [Self.service(name) { $0.task.ports = [port] }]) }
+    let cert = try Deploy(stack.request(file("cert"))) { .random() }
+    let context = Deploy.Context(sealer: stack.sealer, now: stack.cluster.now)
+    try stack.cluster.update { _ = try cert.prepareRun(in: &$0, context) }
+    try stack.deploy(file("web"))
+    let again = try Deploy(stack.request(file("cert"))) { .random() }
+    try stack.cluster.update { _ = try again.prepareRun(in: &$0, context) }
+    #expect(throws: WarrenError.self, "a deploy claims the port") { try stack.deploy(file("cert")) }
+  }
+
   @Test mutating func aDependantThatAsksForItRestartsOnlyAfterItsDependencyIsReplaced() throws {
     let dependant = { (name: String, restarts: Bool) in
       Self.service(name) {
