@@ -31,6 +31,13 @@ package struct ImageInventory {
     return lastBuild(deployed: deployed) { $0.serves(service.image, in: repository) && ($0.mark != nil || !hasMarks) }
   }
 
+  /// Returns the most recent build of a service without an `image` key, by Compose's name for it: `PROJECT-SERVICE`.
+  package func lastBuild(defaultName: String) -> String? {
+    guard let name = defaultName.wholeMatch(of: /([a-z0-9._-]+)(:latest)?/)?.1 else { return nil }
+    let repository = BuildName.repository(for: String(name))
+    return lastBuild { $0.serves(repository, in: repository) }
+  }
+
   /// Whether another image has been pulled, loaded or tagged under the service's `image` name since that build.
   package func isSuperseded(_ build: String, for service: DeclaredService) -> Bool {
     guard service.namesImage, let named = newestCopy(of: service.image), BuildName(build)?.mark != nil,

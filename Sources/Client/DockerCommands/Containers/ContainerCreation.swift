@@ -18,11 +18,29 @@ struct ContainerCreation {
     case holdRun
   }
 
-  let flags: ContainerFlags
+  private var flags: ContainerFlags
   let index: ContainerIndex
 
   private var client: WarrenClient { index.client }
   private var options: ClientSettings { index.options }
+
+  /// Replaces an image's id, or Compose's name for a build, with a name that the nodes know.
+  init(flags: ContainerFlags, index: ContainerIndex) async throws {
+    self.flags = flags
+    self.index = index
+    let text = flags.image
+    // Do not ask the nodes for their images unless the text has one of the two forms.
+    guard text.wholeMatch(of: /(sha256:)?[0-9a-f]{4,64}|[^\/:]+-[^\/:]+(:latest)?/) != nil else { return }
+    let inventory = await ImageInventory(of: index.nodes, index.client)
+    let found = inventory.find(text).sorted(on: \.reference)
+    guard inventory.copies(of: text).isEmpty, let image = found.first else { return }
+    // Nodes may have different images under one name.
+    guard (found + inventory.copies(of: image.reference)).allSatisfy({ $0.digest == image.digest }) else {
+      throw WarrenError(.invalidArgument, "\(text) may mean several images; name one with 'warren docker tag'")
+    }
+    self.flags.image = image.reference
+    self.flags.pull = .never
+  }
 
   func create(to purpose: Purpose) async throws -> Warren_V1_Service {
     var spec = try flags.spec(among: index.nodes)

@@ -25,7 +25,7 @@ struct DockerBuild: AsyncParsableCommand {
   @Option(help: "auto, plain, tty or quiet. Buildah and Podman are always plain or quiet.") var progress: String?
   @Flag(help: "Use no cached layer.") var noCache = false
   @Flag(help: "Pull newer base images.") var pull = false
-  @Flag(name: .shortAndLong, help: "Hide the builder's progress.") var quiet = false
+  @Flag(name: .shortAndLong, help: "Hide the builder's progress, and print the image's id.") var quiet = false
   // Accepted for compatibility, and ignored: the builders remove intermediate containers anyway.
   @Flag(name: [.long, .customLong("force-rm")], help: .hidden) var rm = false
   @Flag(help: "Load the image into the cluster, as every build does.") var load = false
@@ -53,6 +53,10 @@ struct DockerBuild: AsyncParsableCommand {
       builder.variables = Dictionary(ShellVariables.assignments(buildArg).map(\.keyAndValue)) { $1 }
       try await builder.build(context: context, names: tag, index.nodes)
       for name in tag { Terminal.safeNote("✓ Image built: \(name)") }
+      guard quiet, let name = tag.first else { return }
+      if let image = await ImageInventory(of: index.nodes, index.client).newestCopy(of: name) {
+        Terminal.safeLine(image.digest)
+      }
     }
   }
 }

@@ -53,9 +53,9 @@ extension Warren_V1_Image {
 }
 
 extension ImageInventory {
-  /// Finds an image's copies by name, or by at least four leading digits of the digest.
+  /// Finds an image's copies by name, by Compose's name for a build, or by at least four leading digits of the digest.
   func find(_ text: String) -> [Warren_V1_Image] {
-    let named = copies(of: text)
+    let named = copies(of: text).isEmpty ? copies(of: lastBuild(defaultName: text) ?? text) : copies(of: text)
     let digits = text.trimmingPrefix("sha256:")
     return !named.isEmpty || digits.count < 4 ? named : images.filter { $0.digest.hasPrefix("sha256:\(digits)") }
   }

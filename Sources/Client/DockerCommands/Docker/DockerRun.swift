@@ -2,6 +2,7 @@ import ArgumentParser
 import ClientKit
 import ClusterModel
 import CommandKit
+import WarrenAPI
 import WarrenProto
 
 struct DockerRun: AsyncParsableCommand {
@@ -15,7 +16,7 @@ struct DockerRun: AsyncParsableCommand {
 
   func run() async throws {
     let status = try await ContainerIndex.connected { index in
-      let creation = ContainerCreation(flags: flags, index: index)
+      let creation = try await ContainerCreation(flags: flags, index: index)
       return detach || flags.restart != "no" ? try await runAsService(creation) : try await runOnce(creation)
     }
     throw ExitCode(status)
@@ -32,8 +33,10 @@ struct DockerRun: AsyncParsableCommand {
       Terminal.line(task.rawValue)
       return 0
     }
-    return try await ExitWait(client: index.client, options: index.options)
-      .attach(to: task, after: nil, logs: ProjectLogs(project: index.project, services: [service]))
+    var logs = ProjectLogs(project: index.project, services: [service])
+    // A reader that names its start is told if the log no longer reaches back to it.
+    logs.request.since = Timestamp.epoch.wire
+    return try await ExitWait(client: index.client, options: index.options).attach(to: task, after: nil, logs: logs)
   }
 
   private func runOnce(_ creation: ContainerCreation) async throws -> Int32 {
@@ -65,7 +68,7 @@ struct DockerCreate: AsyncParsableCommand {
 
   func run() async throws {
     try await ContainerIndex.connected { index in
-      let creation = ContainerCreation(flags: flags, index: index)
+      let creation = try await ContainerCreation(flags: flags, index: index)
       Terminal.line(try await creation.awaitTask(of: creation.create(to: .wait)).rawValue)
     }
   }

@@ -149,6 +149,7 @@ package struct Deploy: Sendable {
       if let finding = ProjectFiles.replacement(by: files, of: self, in: transaction, context) {
         outcome.findings.append(finding)
       }
+      try ProjectFiles.label(outcome.services, with: files, in: &transaction)
       try ProjectFiles.keep(files, ofStack: stack, sealer: context.sealer, in: &transaction)
     }
     if let stack, let intent, isByAdministrator, intent.coversAllServices {

@@ -25,6 +25,26 @@ package enum ProjectFiles {
     try transaction.put(stack)
   }
 
+  /// Gives the services the labels by which scripts find a project's directory. As in Compose, a deploy that leaves a
+  /// service unchanged leaves its labels too.
+  static func label(_ ids: [ServiceID], with files: Warren_V1_ProjectFiles, in transaction: inout StoreTransaction)
+    throws
+  {
+    let paths = files.composeFiles.map { $0.hasPrefix("/") ? $0 : "\(files.directory)/\($0)".normalisedPath }
+    let labels = [
+      "com.docker.compose.project.working_dir": files.directory,
+      "com.docker.compose.project.config_files": paths.joined(separator: ","),
+    ]
+    guard !files.directory.isEmpty, labels.values.allSatisfy({ $0.utf8.count <= 4096 }) else { return }
+    for var service in ids.compactMap(transaction.view.service) where service.projectLabels != labels {
+      guard service.projectLabels.isEmpty || transaction.base.service(service.id)?.spec != service.spec else {
+        continue
+      }
+      service.projectLabels = labels
+      try transaction.put(service)
+    }
+  }
+
   /// Warns of a deploy that changes a stack which was deployed from another machine and another directory. Those are
   /// probably two projects with one name. Call it before `keep`, and after the deploy has changed the services.
   static func replacement(

@@ -28,6 +28,11 @@ package struct BuildName: Hashable, Sendable, CustomStringConvertible {
     mark = parts.dropFirst().first.map(String.init)
   }
 
+  /// - Parameter name: `PROJECT-SERVICE`, which is the name that Compose gives a build without an `image` key.
+  package static func repository(for name: String) -> String {
+    "localhost/" + name.lowercased().split { !$0.isLetter && !$0.isNumber }.joined(separator: "-")
+  }
+
   package var description: String { "\(repository):\(id)" + (mark.map { ".\($0)" } ?? "") }
 
   /// Whether a service with this build repository and `image` key may run the build.
