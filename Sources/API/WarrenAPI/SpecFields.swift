@@ -27,7 +27,8 @@ package enum SpecFields {
     "dns_options": "dns_opt", "security_options": "security_opt", "network": "network_mode",
     "network_of": "network_mode.service", "exposed_ports": "expose", "memory_swap_bytes": "memswap_limit",
     "oom_score_adjust": "oom_score_adj", "log_driver": "logging.driver", "log_max_bytes": "logging.options.max-size",
-    "log_max_files": "logging.options.max-file", "log_tag": "logging.options.tag", "readiness": "healthcheck",
+    "log_max_files": "logging.options.max-file", "log_tag": "logging.options.tag",
+    "log_address": "logging.options.gelf-address", "log_labels": "logging.options.labels", "readiness": "healthcheck",
     "image_check_timings": "healthcheck", "placement": "deploy.placement", "update": "deploy.update_config",
     "rollback": "deploy.rollback_config", "replicated": "deploy", "starts_after": "depends_on",
     "starts_after_start": "depends_on.service_started", "restarts_with": "depends_on.restart",
@@ -36,6 +37,7 @@ package enum SpecFields {
     "https": "x-warren.https", "http": "x-warren.http", "mounts": "volumes", "restart": "deploy.restart_policy",
     "ignore_image_health": "healthcheck.disable", "default_standby": "x-warren.standby",
     "no_standby": "x-warren.standby.declined", "disposable": "x-warren.disposable",
+    "starts_after_optional": "depends_on.optional",
   ]
 
   // Stored so that it is compiled once. It holds no closure, so sharing it is safe.

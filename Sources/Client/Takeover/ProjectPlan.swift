@@ -95,7 +95,7 @@ struct ProjectPlan {
       let dropped =
         stoppedServices.contains(spec.name)
         ? spec.startsAfterCompletion.filter(hasEndedOnDocker) : spec.startsAfter.filter { !isAwaited($0) }
-      for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion] {
+      for list in ServiceSpec.dependencyLists {
         spec[keyPath: list].removeAll(where: dropped.contains)
       }
       request.documents.services[index].spec = spec

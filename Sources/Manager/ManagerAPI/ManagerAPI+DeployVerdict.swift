@@ -47,6 +47,7 @@ extension ManagerAPI {
     watch.isLenient = request.watch.lenient
     watch.awaitsOnlyReplicas = request.watch.lenient && request.watch.onlyReplicas
     watch.skipsMonitor = request.watch.skipMonitor
+    watch.optional = request.watch.optional
     let verdict = DeployVerdict(
       of: try Set(request.serviceIds).map(view.findService).sorted(on: \.spec.name).map(\.id), in: view,
       since: request.hasSince ? Timestamp(wire: request.since) : now, now: now, waitsForNodes: request.waitForNodes,

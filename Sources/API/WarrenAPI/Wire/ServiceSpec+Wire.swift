@@ -21,6 +21,7 @@ extension ServiceSpec {
     startsAfter = wire.startsAfter
     startsAfterCompletion = wire.startsAfterCompletion
     startsAfterStart = wire.startsAfterStart
+    startsAfterOptional = wire.startsAfterOptional
     restartsWith = wire.restartsWith
     uncopiedTargets = wire.noCopy
     https = try wire.https.map(HTTPSName.init(wire:))
@@ -50,6 +51,7 @@ extension ServiceSpec {
       $0.startsAfter = startsAfter
       $0.startsAfterCompletion = startsAfterCompletion
       $0.startsAfterStart = startsAfterStart
+      $0.startsAfterOptional = startsAfterOptional
       $0.restartsWith = restartsWith
       $0.noCopy = uncopiedTargets
       $0.https = https.map(\.wire)

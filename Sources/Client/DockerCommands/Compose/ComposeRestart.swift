@@ -20,9 +20,10 @@ struct ComposeRestart: AsyncParsableCommand {
 
   func run() async throws {
     let files = try ProjectFiles.ifAny(common, naming: services)
-    let project = try files?.project ?? Project(withoutFiles: common)
-    let keys = noDeps ? services : project.restarting(with: services)
-    try await project.options.withClient { client in
+    let found = try files?.project ?? Project(withoutFiles: common)
+    try await found.options.withClient { client in
+      let project = try await found.outlined(client)
+      let keys = noDeps ? services : project.restarting(with: services)
       let deployed = try await project.deployed(keys, client).filter {
         let isNamed = services.contains(project.key($0.spec.name))
         return try isNamed ? !$0.wasNeverStarted : ClusterService(wire: $0).restartsWithStack

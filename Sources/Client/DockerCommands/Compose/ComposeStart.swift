@@ -14,10 +14,11 @@ struct ComposeStart: AsyncParsableCommand {
   @OptionGroup(title: "Project") var common: ProjectOptions
 
   func run() async throws {
-    var project = try Project(common, naming: services)
-    project.waitTimeout = waiting.timeout
-    let keys = project.outline == nil ? services : Array(try project.keys(services, withDependencies: true))
-    try await project.options.withClient { client in
+    let found = try Project(common, naming: services)
+    try await found.options.withClient { client in
+      var project = try await found.outlined(client)
+      project.waitTimeout = waiting.timeout
+      let keys = Array(try project.keys(services, withDependencies: true))
       let deployed = try await project.deployed(keys, client).filter { !$0.isOnlyForRuns }
       let missing = services.first { key in !deployed.contains { $0.spec.name == project.serviceName(key) } }
       if missing != nil || deployed.isEmpty {

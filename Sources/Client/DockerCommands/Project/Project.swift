@@ -48,6 +48,14 @@ struct Project: Sendable {
       .sorted()
   }
 
+  /// The project with an outline, which has its dependencies. Without files, the deployed services supply it.
+  func outlined(_ client: WarrenClient) async throws -> Project {
+    if outline != nil { return self }
+    let specs = try await deployed([], client).map { try ServiceSpec(wire: $0.spec) }
+    let outline = ComposeOutline(name: name, deployed: specs)
+    return Project(name: name, outline: outline, options: options, waitTimeout: waitTimeout)
+  }
+
   /// Returns the named services that are deployed, sorted by name.
   /// - Parameter withOrphans: if none is named, also include services that the file lacks or does not select.
   func deployed(_ named: [String] = [], withOrphans: Bool = false, _ client: WarrenClient) async throws
@@ -81,9 +89,11 @@ struct Project: Sendable {
     let byService = Dictionary(grouping: tasks, by: \.serviceID.rawValue)
     return services.flatMap { service in
       byService[service.id, default: []]
-        .filter { $0.isOneOff ? withOneOffs && !$0.awaitsRemoval : $0.desiredState == .running }
+        .filter { $0.isOneOff ? withOneOffs && !$0.awaitsRemoval : $0.desiredState == .running && !$0.isStep }
         .sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
-        .map { ProjectContainer($0, in: self, serviceLabels: service.spec.labels) }
+        .map {
+          ProjectContainer($0, in: self, serviceLabels: service.projectLabels.merging(service.spec.labels) { $1 })
+        }
     }
   }
 

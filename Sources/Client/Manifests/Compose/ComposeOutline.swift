@@ -1,3 +1,5 @@
+package import ClusterModel
+
 /// The names in a Compose project. An outline can be read even if the services refer to missing files.
 package struct ComposeOutline: Sendable {
   package struct Service: Sendable {
@@ -32,10 +34,27 @@ package struct ComposeOutline: Sendable {
         if try other.value.field("restart")?.flag() == true { restartsWith.append(other.key) }
       }
     }
+
+    fileprivate init(deployed spec: ServiceSpec, key keyOf: (String) -> String) {
+      let networkOwner = [spec.task.networkOf].filter { !$0.isEmpty }
+      key = keyOf(spec.name)
+      isEnabled = true
+      profiles = []
+      containerName = spec.containerName
+      isAttached = true
+      dependencies = (spec.startsAfter + networkOwner).map(keyOf)
+      restartsWith = (spec.restartsWith + networkOwner).map(keyOf)
+    }
   }
 
   package let name: String
   package let services: [Service]
+
+  /// The outline of a project's deployed services, for a command that has no file.
+  package init(name: String, deployed specs: [ServiceSpec]) {
+    self.name = name
+    services = specs.map { Service(deployed: $0) { String($0.trimmingPrefix("\(name)_")) } }
+  }
 
   init(_ file: ComposeFile) throws {
     name = file.project.name

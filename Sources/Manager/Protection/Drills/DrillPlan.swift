@@ -354,7 +354,7 @@ struct DrillPlan: Sendable {
   /// Gives the copied services the same start dependencies as the original services.
   private mutating func link() {
     for index in services.indices {
-      for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion] {
+      for list in ServiceSpec.dependencyLists {
         let names = services[index].original.spec[keyPath: list].compactMap(copy).map(\.spec.name)
         services[index].spec[keyPath: list] = names
       }

@@ -19,7 +19,7 @@ enum ControlOrder {
       guard let other = view.service(named: name), !other.deleting, !other.control.isStopped else { return true }
       if isChanging(other, in: view) { return false }
       if service.control.awaitsUpdates, other.rollout?.state == .running { return false }
-      guard service.appliedControl.isStopped else { return true }
+      guard service.appliedControl.isStopped, !StartGate.skips(other, for: service, in: view) else { return true }
       if service.spec.startsAfterCompletion.contains(name) { return StartGate.hasCompleted(other, in: view) }
       return StartGate.hasStarted(other, in: view) {
         service.spec.startsAfterStart.contains(name) ? $0.hasRun : $0.hasStarted

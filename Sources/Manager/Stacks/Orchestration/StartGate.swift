@@ -14,11 +14,34 @@ package enum StartGate {
   }
 
   /// The names of the services that this one needs healthy, although they have no health check. Compose refuses that.
-  /// Here they count as healthy while they run, so a deploy has to see that they stay up.
+  /// Here they count as healthy once they have stayed up for their monitor time.
   static func uncheckedDependencies(of service: ClusterService, in view: StoreView) -> [String] {
     guard service.spec.task.followsCompose else { return [] }
     return service.spec.startsAfterHealthy.filter { name in
-      view.service(named: name).map(view.wantedTasks)?.contains { $0.readinessCheck == nil } == true
+      !service.spec.startsAfterOptional.contains(name)
+        && view.service(named: name).map(view.wantedTasks)?.contains { $0.readinessCheck == nil } == true
+    }
+  }
+
+  /// When the `uncheckedDependencies` of a service that is about to start will have stayed up for long enough.
+  static func earliestStart(of service: ClusterService, in view: StoreView) -> Timestamp? {
+    guard service.isMeantToRun, service.waitsToStart || service.appliedControl.isStopped || service.isUpdatingInOrder
+    else { return nil }
+    return uncheckedDependencies(of: service, in: view).compactMap(view.service(named:)).flatMap { other in
+      view.wantedTasks(of: other).filter { $0.status.state == .running }.map { $0.ranFrom + other.spec.update.monitor }
+    }.max()
+  }
+
+  /// Whether `service` starts without `other`, which it does not require, and which is stopped or has failed.
+  static func skips(_ other: ClusterService, for service: ClusterService, in view: StoreView) -> Bool {
+    service.spec.startsAfterOptional.contains(other.spec.name)
+      && (other.control.isStopped || hasFailed(other, in: view))
+  }
+
+  static func hasFailed(_ service: ClusterService, in view: StoreView) -> Bool {
+    if service.rollout?.isPausedByFailure == true || view.currentStep(of: service)?.stepFailure != nil { return true }
+    return view.wantedTasks(of: service).contains {
+      $0.revision == service.revision && ($0.failsDependants || $0.hasEndedInsteadOfServing)
     }
   }
 
@@ -42,7 +65,9 @@ package enum StartGate {
     guard service.waitsToStart || service.isUpdatingAfterJobs || service.isUpdatingInOrder else { return [] }
     let jobs = service.spec.startsAfterCompletion
     return service.spec.startsAfter.compactMap { name in
-      guard let other = view.service(named: name), !other.deleting else { return nil }
+      guard let other = view.service(named: name), !other.deleting, !skips(other, for: service, in: view) else {
+        return nil
+      }
       if other.isDormant, !jobs.contains(name) { return nil }
       if jobs.contains(name) ? hasCompleted(other, in: view) : isReady(other, for: service, as: name, in: view) {
         return nil
@@ -103,6 +128,13 @@ package enum StartGate {
 
   private static func waiters(_ name: String, in view: StoreView) -> [String] {
     view.service(named: name).flatMap { $0.waitsToStart || $0.isUpdatingInOrder ? $0.spec.startsAfter : nil } ?? []
+  }
+}
+
+extension StoreView {
+  /// See `ClusterService.currentStep(among:)`.
+  package func currentStep(of service: ClusterService) -> ClusterTask? {
+    service.awaitsSteps ? service.currentStep(among: runs(ofService: service.id)) : nil
   }
 }
 

@@ -16,6 +16,9 @@ extension StoreTransaction: ReconcilerTransaction {
   package func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }
   package func runs(ofService id: ServiceID) -> [ClusterTask] { view.runs(ofService: id) }
   package func mayStart(_ service: ClusterService) -> Bool { StartGate.blockers(of: service, in: view).isEmpty }
+  package func earliestStart(of service: ClusterService) -> Timestamp? {
+    StartGate.earliestStart(of: service, in: view)
+  }
   package func mayApplyControl(of service: ClusterService) -> Bool {
     ControlOrder.mayApplyControl(of: service, in: view)
   }

@@ -31,14 +31,15 @@ package enum AwaitedJobs {
     }
   }
 
-  /// The jobs that the service depends on, even indirectly: a service that starts after `web` also needs `web`'s jobs.
+  /// The jobs that the service requires, even indirectly: a service that starts after `web` also needs `web`'s jobs.
   private static func jobs(before service: ClusterService, in view: StoreView) -> [ClusterService] {
     var names: Set<String> = []
     var seen: Set<ServiceID> = [service.id]
     var open = [service]
     while let next = open.popLast() {
-      names.formUnion(next.spec.startsAfterCompletion.map { $0.lowercased() })
-      open += next.spec.startsAfter.compactMap(view.service(named:)).filter { seen.insert($0.id).inserted }
+      let required = next.spec.startsAfter.filter { !next.spec.startsAfterOptional.contains($0) }
+      names.formUnion(next.spec.startsAfterCompletion.filter(required.contains).map { $0.lowercased() })
+      open += required.compactMap(view.service(named:)).filter { seen.insert($0.id).inserted }
     }
     return names.sorted().compactMap(view.service(named:)).filter { $0.id != service.id }
   }

@@ -132,7 +132,7 @@ package struct ServiceUpdate: Sendable {
       if isDeclared, restoration == nil, keepsTemplate(of: old, for: template, in: transaction.view) {
         template = old.spec.task
       }
-      for list in [\ServiceSpec.startsAfter, \.startsAfterCompletion, \.startsAfterStart, \.restartsWith]
+      for list in ServiceSpec.dependencyLists + [\.restartsWith]
       where isDeclared && Set(spec[keyPath: list]) == Set(old.spec[keyPath: list]) {
         spec[keyPath: list] = old.spec[keyPath: list]
       }

@@ -26,7 +26,7 @@ struct DeployIntent: Sendable {
       service.renewsAnonymousVolumes = scope.renewAnonymousVolumes
       if scope.noStart { service.starts = false }
       if scope.skipDependencies, old?.waitsToStart != false {
-        for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion] {
+        for list in ServiceSpec.dependencyLists {
           service.spec[keyPath: list].removeAll { !isInScope($0) }
         }
       }

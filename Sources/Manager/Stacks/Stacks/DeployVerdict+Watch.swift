@@ -7,6 +7,8 @@ extension DeployVerdict {
   package struct Watch {
     package var rollouts: [ServiceID: Rollout] = [:]
     package var jobs: [String] = []
+    /// The services whose failure ends the wait for them, and is only noted.
+    package var optional: [String] = []
     package var wayBack: String?
     package var isLenient = false
     /// With `isLenient`, waits only until each replica is up. Used by `service create` and `service scale`.

@@ -7,17 +7,6 @@ import WarrenProto
 
 /// Decides from the store alone whether a deploy has succeeded, has failed, or is still worth waiting for.
 package struct DeployVerdict {
-  package struct Problem: Equatable {
-    /// The name of the task, or of a service that has no task.
-    package var name: String
-    package var message: String
-    package var lastLines: [String] = []
-    /// Whether the message already names its subject and says how to roll back.
-    package var isComplete = false
-    /// Whether the message is free of container output, and so is safe to send in an alert.
-    package var isOwnWords = false
-  }
-
   /// How long a task may stay unscheduled, since a node may be restarting its daemon or joining the cluster network.
   static let placementGrace = Duration.seconds(5)
   /// How long a dependency without a health check may take to start serving. MySQL's first start takes half a minute.
@@ -92,6 +81,11 @@ package struct DeployVerdict {
         // The note says all that is known.
       } else if awaitsOnlyReplicas {
         judgeReplicas(of: service)
+      } else if isOptional(service), StartGate.hasFailed(service, in: view) {
+        let name = service.spec.name
+        notes.append("the optional dependency \(name) has failed; see 'warren service ps \(name)'")
+      } else if service.isMeantToRun, let step = view.currentStep(of: service) {
+        judge(step: step)
       } else {
         judge(service, outcome, isDeclared: ids.contains(service.id))
       }
@@ -142,14 +136,6 @@ package struct DeployVerdict {
     return Problem(name: name, message: message, isOwnWords: true)
   }
 
-  private static func getsItLater(_ nodes: some Collection<NodeID>) -> String {
-    "\(areDown(nodes)), and \(nodes.count == 1 ? "" : "each ")gets the change when it returns"
-  }
-
-  private static func areDown(_ nodes: some Collection<NodeID>) -> String {
-    nodes.count == 1 ? "node \(nodes.sorted().abridgedList) is down" : "nodes \(nodes.sorted().abridgedList) are down"
-  }
-
   private func rolloutOutcome(of service: ClusterService, awaiting awaited: Rollout?) -> RolloutOutcome? {
     guard let watch, let awaited, let current = service.rollout, !service.control.isStopped, !service.deleting
     else { return nil }
@@ -181,6 +167,23 @@ package struct DeployVerdict {
     } else if rollout.failures > 0 {
       let count = rollout.failures == 1 ? "1 new task" : "\(rollout.failures) new tasks"
       notes.append("\(count) of \(name) failed, which its policy tolerates; see 'warren service ps \(name)'")
+    }
+  }
+
+  /// Whether the command only starts the service, and another one goes on without it. Compose then only warns.
+  private func isOptional(_ service: ClusterService) -> Bool {
+    let name = service.spec.name
+    return watch?.optional.contains(name) == true
+      || onlyStarting.contains(name) && currentTasks(of: service).contains(where: \.hasRun)
+        && services.contains { $0.spec.startsAfterOptional.contains(name) }
+  }
+
+  private mutating func judge(step: ClusterTask) {
+    if let reason = step.stepFailure ?? placementFailure(of: step) {
+      let message = "was not started; \(reason)"
+      failures.append(Problem(name: step.serviceName, message: message, lastLines: step.lastLines, isOwnWords: true))
+    } else {
+      waiting.append(Problem(name: step.serviceName, message: "runs its pre_start steps"))
     }
   }
 

@@ -24,8 +24,14 @@ package struct ServiceSpec: Hashable, Sendable {
   package var startsAfterCompletion: [String] = []
   /// The services in `startsAfter` that only have to be running, whether or not they are healthy.
   package var startsAfterStart: [String] = []
+  /// Those of `startsAfter` without which the service starts if they fail, or are stopped.
+  package var startsAfterOptional: [String] = []
   /// Those of `startsAfter` whose replacement by a deploy restarts this service's containers.
   package var restartsWith: [String] = []
+  /// `startsAfter`, and the lists that say how the service waits for its members.
+  package static var dependencyLists: [WritableKeyPath<ServiceSpec, [String]>] {
+    [\.startsAfter, \.startsAfterStart, \.startsAfterCompletion, \.startsAfterOptional]
+  }
   /// Those of `startsAfter` that have to be healthy.
   package var startsAfterHealthy: [String] {
     startsAfter.filter { !startsAfterStart.contains($0) && !startsAfterCompletion.contains($0) }

@@ -24,6 +24,8 @@ package protocol ReconcilerTransaction {
   func runs(ofService id: ServiceID) -> [ClusterTask]
   /// Whether the service's dependencies are up or complete, so that it may get its first tasks or be updated.
   func mayStart(_ service: ClusterService) -> Bool
+  /// When the dependencies that count as healthy because they stay up will have done so. Nil if none is awaited.
+  func earliestStart(of service: ClusterService) -> Timestamp?
   /// Whether a requested stop, start or restart may be applied to the service now, given the order of dependencies.
   func mayApplyControl(of service: ClusterService) -> Bool
 

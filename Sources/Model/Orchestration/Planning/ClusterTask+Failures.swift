@@ -10,6 +10,9 @@ extension ClusterTask {
     return status.attempt >= 5 || status.attempt >= 3 && meta.updatedAt - meta.createdAt >= .seconds(10)
   }
 
+  /// Whether a service that does not require this task's service stops waiting for it.
+  package var failsDependants: Bool { status.state == .failed || keepsFailing || status.health?.state == .unhealthy }
+
   /// Whether the task has crashed for about half a minute, so that it is worth trying another node.
   var hasCrashedRepeatedly: Bool { crashes?.count ?? 0 >= 5 && status.state == .waiting && !status.isStopped }
 

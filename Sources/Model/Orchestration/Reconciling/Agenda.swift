@@ -180,6 +180,6 @@ extension ClusterTask {
 
   /// The parts of the task's state that dependent services wait for.
   fileprivate var standing: [Bool] {
-    [isMeantToRun, hasStarted, hasRun, status.state == .complete, status.follows(control)]
+    [isMeantToRun, hasStarted, hasRun, status.state == .complete, status.follows(control), failsDependants]
   }
 }

@@ -273,6 +273,8 @@ import WarrenProto
     try add("db")
     try add("web") { $0.startsAfter = ["db"] }
     try run("db")
+    try cluster.advance(.seconds(5))
+    try cluster.work()
     try run("web")
     try redeploy()
     try report("db") { $0.state = .shutdown }
@@ -289,6 +291,31 @@ import WarrenProto
     try cluster.advance(DeployVerdict.uncheckedStart)
     try crash("web")
     #expect(outcome == "fails")
+  }
+
+  @Test mutating func aDependencyWithoutAHealthCheckIsHealthyOnlyOnceItHasStayedUp() throws {
+    try add("db")
+    try add("web") { $0.startsAfter = ["db"] }
+    try run("db")
+    try crash("db")
+    try run("db")
+    #expect(task("web") == nil)
+    try cluster.advance(.seconds(5))
+    try cluster.work()
+    #expect(task("web") != nil)
+  }
+
+  @Test(arguments: [true, false]) mutating func aServiceStartsWithoutAnOptionalDependencyThatFails(isJob: Bool) throws {
+    try add("db", checked: !isJob) { $0.task.restart.condition = .none }
+    try add("web") {
+      $0.startsAfter = ["db"]
+      $0.startsAfterOptional = ["db"]
+      $0.startsAfterCompletion = isJob ? ["db"] : []
+    }
+    try run("db", isJob ? nil : .starting)
+    #expect(task("web") == nil)
+    if isJob { try report("db") { $0.state = .failed } } else { try run("db", .unhealthy) }
+    #expect(task("web") != nil)
   }
 
   @Test mutating func aDeployFailsWhenADependencyExitsInsteadOfBecomingHealthy() throws {

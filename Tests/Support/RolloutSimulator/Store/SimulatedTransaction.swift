@@ -31,6 +31,7 @@ struct SimulatedTransaction: ReconcilerTransaction {
   /// Always true, like `mayStart`, because the simulated services have no start order.
   func mayApplyControl(of service: ClusterService) -> Bool { true }
   func mayStart(_ service: ClusterService) -> Bool { true }
+  func earliestStart(of service: ClusterService) -> Timestamp? { nil }
 
   mutating func put(_ service: ClusterService) throws { try put(service, \.services, .service(service.id)) }
   mutating func put(_ task: ClusterTask) throws { try put(task, \.tasks, .task(task.id)) }
