@@ -10,8 +10,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from scenes import Scenes
+
 Service = dict[str, Any]
-PORTS = 4
+PORTS = 5
 WITNESS = "-e PROJECT --network $PROJECT-net"
 
 
@@ -178,6 +180,7 @@ class Drawing:
             self.container: 2,
             self.foreground: 1,
             self.borrow: 1,
+            **dict.fromkeys(Scenes(self.random).kinds(), 1),
         }
         return " ".join(self.random.choices(list(kinds), list(kinds.values()))[0]().split())
 

@@ -39,7 +39,7 @@ sleep 3600 &
 wait
 END
 musl-gcc -static -o "$root/bin/euid" "$(dirname "$0")/tools.c"
-for tool in udp-echo docker-request; do cp "$root/bin/euid" "$root/bin/$tool"; done
+for tool in udp-echo docker-request docker-get; do cp "$root/bin/euid" "$root/bin/$tool"; done
 chmod 4755 "$root/bin/euid"
 
 image() { "$(dirname "$0")/../../scripts/oci-image.sh" "$root" "$out/$1.tar" "$1:1" "$2"; }

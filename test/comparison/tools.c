@@ -17,6 +17,18 @@ static int udp_echo(void) {
   }
 }
 
+// Prints the body of the Docker API's response to a GET. With HTTP/1.0 the body has no chunks.
+static int docker_get(const char *path) {
+  struct sockaddr_un address = {AF_UNIX, "/var/run/docker.sock"};
+  int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+  if (connect(fd, (struct sockaddr *)&address, sizeof address)) return 1;
+  dprintf(fd, "GET %s HTTP/1.0\r\nHost: docker\r\nConnection: close\r\n\r\n", path);
+  FILE *response = fdopen(fd, "r");
+  for (char line[4096]; fgets(line, sizeof line, response) && strcmp(line, "\r\n");) continue;
+  for (int byte; (byte = getc(response)) != EOF;) putchar(byte);
+  return 0;
+}
+
 // Prints the status of the Docker API's response to "METHOD PATH".
 static int docker_request(const char *request) {
   struct sockaddr_un address = {AF_UNIX, "/var/run/docker.sock"};
@@ -31,6 +43,7 @@ static int docker_request(const char *request) {
 int main(int argc, char **argv) {
   if (!strcmp(argv[0], "udp-echo")) return udp_echo();
   if (!strcmp(argv[0], "docker-request") && argc == 2) return docker_request(argv[1]);
+  if (!strcmp(argv[0], "docker-get") && argc == 2) return docker_get(argv[1]);
   if (strcmp(argv[0], "euid")) return 2;
   printf("%d\n", geteuid());
 }

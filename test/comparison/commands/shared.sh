@@ -37,6 +37,19 @@ replaced() {
 
 push_image() { "$(dirname "${BASH_SOURCE[0]}")/../../e2e/helpers/push-image.sh" "$@"; }
 
+# scene YAML: makes this the file of a second project, ${PROJECT}x, which is removed when the step ends.
+scene() {
+  mkdir -p "${PROJECT}x" && cd "${PROJECT}x" && echo "$1" >compose.yaml
+  trap 'compose --profile "*" down -v -t 0 --remove-orphans >&2' EXIT
+}
+without_file() { (cd / && compose -p "${PROJECT}x" "$@"); }
+
+# counts FIRST LAST COMMAND...: reads slowly. The command must print each number once, or say that some are missing.
+counts() {
+  "${@:3}" 2>notes | { sleep 3 && grep --line-buffered -x '[0-9][0-9]*'; } >numbers
+  seq "$1" "$2" | cmp -s - numbers || { sort -nuc numbers && grep 'may be missing' notes >&2; }
+}
+
 # The commands below are for containers that run the program `witness`, with PROJECT and WHO set. See witnesses.py.
 witnesses() { "$(dirname "${BASH_SOURCE[0]}")/witnesses.py" "$@"; }
 observe() { witnesses observe "${DOCKER[@]}"; }
