@@ -34,7 +34,7 @@ DIFFERENT = {
 # The kinds of refusal that docs/reference/compose.md lists. None of the forms is refused.
 REASONS = ("has no counterpart in Warren", "does not exist; create it")
 # The order of the other lists means nothing.
-ORDERED = ("args", "command", "dns", "dnsSearch", "entrypoint", "postStart", "preStop", "spread")
+ORDERED = ("args", "command", "dns", "dnsSearch", "entrypoint", "preStart", "postStart", "preStop", "spread")
 
 
 @dataclass

@@ -102,9 +102,11 @@ def variables(owner: Json) -> list[str]:
     return [f"{name}={value}" for name, value in owner.get("environment", {}).items() if value is not None]
 
 
-def hook(stated: Json) -> Json:
+def hook(stated: Json, own_image: str | None = None) -> Json:
     return {
-        "command": stated["command"],
+        # Compose writes the service's image into a step that names none.
+        "image": stated.get("image") != own_image and stated.get("image"),
+        "command": stated.get("command"),
         "user": stated.get("user"),
         "privileged": stated.get("privileged"),
         "workingDirectory": stated.get("working_dir"),
@@ -149,6 +151,7 @@ def container_options(service: Json) -> Json:
         "cpuShares": service.get("cpu_shares"),
         "memorySwapBytes": resources(service)["limits"]["memoryBytes"] and int(service.get("memswap_limit", 0)),
         "oomScoreAdjust": service.get("oom_score_adj"),
+        "preStart": [hook(stated, service.get("image")) for stated in service.get("pre_start", [])],
         "postStart": [hook(stated) for stated in service.get("post_start", [])],
         "preStop": [hook(stated) for stated in service.get("pre_stop", [])],
     }
@@ -400,6 +403,7 @@ def spec(key: str, service: Json, config: Json) -> Json:
         "startsAfter": [f"p_{name}" for name in after],
         "startsAfterStart": [f"p_{name}" for name in awaited(service, "service_started") if name in after],
         "restartsWith": [f"p_{name}" for name in after if service["depends_on"][name].get("restart")],
+        "startsAfterOptional": [f"p_{name}" for name in after if not service["depends_on"][name].get("required", True)],
         "startsAfterCompletion": [f"p_{name}" for name in awaited_jobs(service)],
         "task": {
             "container": container(key, service, config),

@@ -31,7 +31,7 @@ NO_EFFECT = {
 }
 
 # Compose has applied these to the rest of its output, so their result is compared.
-APPLIED = {"include", *below("services.*", "depends_on.*.required env_file extends label_file profiles")}
+APPLIED = {"include", *below("services.*", "env_file extends label_file profiles")}
 
 # No plan shows these. ComposeFormsTests.swift compares them with the same records.
 NOT_IN_PLAN = {
@@ -47,7 +47,7 @@ REFUSED = {
     "models",
     "networks.*.enable_ipv6",
     *below("services.*", "blkio_config cgroup_parent cpu_rt_period cpu_rt_runtime cpuset credential_spec"),
-    *below("services.*", "mac_address models oom_kill_disable pre_start provider storage_opt"),
+    *below("services.*", "mac_address models oom_kill_disable pre_start.per_replica provider storage_opt"),
     *below("services.*", "use_api_socket uts"),
     *below("services.*.build", "additional_contexts entitlements extra_hosts privileged secrets ssh ulimits"),
     "services.*.build.no_cache_filter",
@@ -63,7 +63,7 @@ MAPPINGS = {
     "",
     *(f"{section}.*" for section in ("services", "networks", "volumes", "secrets", "configs")),
     *below("services.*", "build configs depends_on.* deploy healthcheck logging networks.* ports secrets ulimits.*"),
-    *below("services.*", "post_start pre_stop volumes volumes.bind"),
+    *below("services.*", "pre_start post_start pre_stop volumes volumes.bind"),
     *below("services.*.deploy", "placement restart_policy rollback_config update_config"),
     *below("services.*.deploy", "resources resources.limits resources.reservations"),
 }
@@ -138,6 +138,7 @@ def file_with(key: str) -> Json:
         "secrets": [{"source": "a"}],
         "configs": [{"source": "a"}],
         "ports": [{"target": 80}],
+        "pre_start": [{"command": "a"}],
         "post_start": [{"command": "a"}],
         "pre_stop": [{"command": "a"}],
     }

@@ -36,7 +36,7 @@ enum Credentials {
       return isHarmless(value, named: key.dropFirst(group.count + 1)) ? value : mask
     }
     let isText =
-      ["labels", "command", "entrypoint", "healthcheck", "liveness", "post_start", "pre_stop"]
+      ["labels", "command", "entrypoint", "healthcheck", "liveness", "pre_start", "post_start", "pre_stop"]
       .contains(where: key.hasPrefix) || key.hasPrefix("deploy.labels") || key.hasPrefix("x-warren.backup")
     guard isText, !value.isEmpty else { return value }
     if isSecret(name: key.dropFirst(group.count)) { return mask }

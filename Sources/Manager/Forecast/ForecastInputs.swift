@@ -47,6 +47,7 @@ package struct ForecastInputs: Sendable {
       }
       service.waitsToStart = false
       service.awaitedJobs = []
+      service.unpreparedRevisions = []
       service.rollout = nil
       try simulation.transaction.put(service)
     }

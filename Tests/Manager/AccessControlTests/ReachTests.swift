@@ -149,6 +149,18 @@ import WarrenProto
     #expect(refusal(adding: worker) == "")
   }
 
+  @Test func aStepOfPreStartHasTheLimitsOfAService() {
+    var step = LifecycleHook(command: ["true"])
+    let service = { (step: LifecycleHook) in
+      TwoTeams.service("shop_new", in: ["shop_default"]) { $0.task.container.options.preStart = [step] }
+    }
+    #expect(refusal(adding: service(step)) == "")
+    step.image = "localhost/blog-app:1"
+    step.isPrivileged = true
+    let text = refusal(adding: service(step))
+    #expect(text.contains("'image: localhost/blog-app:1'") && text.contains("'pre_start.privileged'"))
+  }
+
   @Test func aRefusedDeployerIsShownEveryForbiddenComposeKey() {
     let greedy = TwoTeams.service("shop_greedy", in: ["blog_default"]) {
       $0.task.container.mounts = [TwoTeams.path("/srv/agent")]

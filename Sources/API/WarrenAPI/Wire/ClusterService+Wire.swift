@@ -16,6 +16,8 @@ extension ClusterService {
     awaitedJobs = wire.awaitedJobs.map {
       AwaitedJob(revision: $0.revision, job: $0.job, jobRevision: $0.jobRevision)
     }
+    unpreparedRevisions = Set(wire.unpreparedRevisions)
+    projectLabels = wire.projectLabels
     control = ServiceControl(wire: wire.control)
     appliedControl = ServiceControl(wire: wire.appliedControl)
     pulledDigest = wire.pulledDigest
@@ -45,6 +47,8 @@ extension ClusterService {
         $0.jobRevision = awaited.jobRevision
       }
     }
+    message.unpreparedRevisions = unpreparedRevisions.sorted()
+    message.projectLabels = projectLabels
     if control != ServiceControl() { message.control = control.wire }
     if appliedControl != ServiceControl() { message.appliedControl = appliedControl.wire }
     message.pulledDigest = pulledDigest

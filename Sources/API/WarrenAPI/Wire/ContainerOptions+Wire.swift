@@ -17,11 +17,14 @@ extension ContainerOptions {
     cpuShares = Int(wire.cpuShares)
     memorySwapBytes = wire.memorySwapBytes
     oomScoreAdjust = Int(wire.oomScoreAdjust)
+    preStart = wire.preStart.map(LifecycleHook.init(wire:))
     postStart = wire.postStart.map(LifecycleHook.init(wire:))
     preStop = wire.preStop.map(LifecycleHook.init(wire:))
     livePaths = wire.livePaths.map(LivePath.init(wire:))
     logDriver = LogDriver(rawValue: wire.logDriver)
     logTag = wire.logTag
+    logAddress = wire.logAddress
+    logLabels = wire.logLabels
     readsDockerLogs = wire.dockerLogs
     unknown = UnknownFields(of: wire)
   }
@@ -41,11 +44,14 @@ extension ContainerOptions {
       $0.cpuShares = UInt32(clamping: cpuShares)
       $0.memorySwapBytes = memorySwapBytes
       $0.oomScoreAdjust = Int32(clamping: oomScoreAdjust)
+      $0.preStart = preStart.map(\.wire)
       $0.postStart = postStart.map(\.wire)
       $0.preStop = preStop.map(\.wire)
       $0.livePaths = livePaths.map(\.wire)
       $0.logDriver = logDriver?.rawValue ?? ""
       $0.logTag = logTag
+      $0.logAddress = logAddress
+      $0.logLabels = logLabels
       $0.dockerLogs = readsDockerLogs
       $0.restore(unknown)
     }
@@ -75,6 +81,7 @@ extension LifecycleHook {
     user = wire.user
     workingDirectory = wire.workingDirectory
     env = wire.env
+    image = wire.image
     isPrivileged = wire.privileged
   }
 
@@ -84,6 +91,7 @@ extension LifecycleHook {
       $0.user = user
       $0.workingDirectory = workingDirectory
       $0.env = env
+      $0.image = image
       $0.privileged = isPrivileged
     }
   }

@@ -5,6 +5,7 @@ extension TaskRun {
   init(wire: Warren_V1_TaskRun) {
     self.init()
     isJob = wire.job
+    step = Int(wire.step)
     if wire.hasScheduledAt { scheduledAt = Timestamp(wire: wire.scheduledAt) }
     isAttached = wire.attached
     isRemovedAfterwards = wire.remove
@@ -16,6 +17,7 @@ extension TaskRun {
   var wire: Warren_V1_TaskRun {
     .with {
       $0.job = isJob
+      $0.step = UInt32(clamping: step)
       if let scheduledAt { $0.scheduledAt = scheduledAt.wire }
       $0.attached = isAttached
       $0.remove = isRemovedAfterwards

@@ -94,7 +94,6 @@ extension ComposeService {
     "mac_address": .unsupported("use network_mode: host"),
     "uts": .unsupported("use hostname: \"{{.Node.Hostname}}\""),
     "credential_spec": .unsupported("it is for Windows; use a secret"),
-    "pre_start": .unsupported("make the step a service, and wait for it with service_completed_successfully"),
     "provider": .unsupported("run it as a service with an image"),
     "models": .unsupported("run the model's server as a service"),
     "use_api_socket": .unsupported("mount the socket under volumes"),
@@ -131,28 +130,27 @@ extension ComposeService {
   }
 
   private mutating func setLogging(_ value: DocumentValue) throws {
-    for field in try value.fields() {
-      switch field.key {
-      case "driver":
-        let driver = try field.value.text()
-        guard ["journald", "json-file", "local", "none", ""].contains(driver) else {
-          return try reading.leaveOut(
-            field.value, "use the driver journald, or a log shipper with x-warren.docker_logs")
-        }
-        if driver == "none" { reading.warn(field.value, "has no effect: logs are kept, up to max-size") }
-        if !driver.isEmpty { options.logDriver = driver == "journald" ? .journald : .local }
-      case "options":
-        for option in try field.value.fields() {
-          switch option.key {
-          case "max-size": options.logMaxBytes = try option.value.text() == "-1" ? 0 : option.value.text(ByteSize.parse)
-          case "max-file": options.logMaxFiles = try option.value.integer(1...1000)
-          case "tag" where try value.field("driver")?.text() == "journald": options.logTag = try option.value.text()
-          default: reading.note(option.value, "has no effect: only max-size, max-file and journald's tag have")
-          }
-        }
-      default: throw DocumentError.unknown(field, ["driver", "options"])
-      }
+    for field in try value.fields() where field.key != "driver" && field.key != "options" {
+      throw DocumentError.unknown(field, ["driver", "options"])
     }
+    let given = try value.field("options")?.fields() ?? []
+    if let field = try value.field("driver"), case let driver = try field.text(), !driver.isEmpty {
+      guard ["journald", "gelf", "json-file", "local", "none"].contains(driver) else {
+        return try reading.leaveOut(field, "use the driver journald or gelf, or a collector with x-warren.docker_logs")
+      }
+      let address = try given.first { $0.key == "gelf-address" }?.value.text()
+      if driver == "gelf", address?.hasPrefix("udp://") != true {
+        return try reading.leaveOut(field, "give it the option gelf-address: udp://HOST:PORT")
+      }
+      if driver == "none" { reading.warn(field, "has no effect: logs are kept, up to max-size") }
+      options.logDriver = ContainerOptions.LogDriver(rawValue: driver) ?? .local
+    }
+    var changed = options
+    for option in given where !option.value.isNull {
+      let hasEffect = try option.value.text { try LogOption.apply(option.key, $0, to: &changed) }
+      if !hasEffect { reading.note(option.value, LogOption.noEffect) }
+    }
+    options = changed
   }
 
   private static func ulimits(_ value: DocumentValue) throws -> [Ulimit] {

@@ -58,8 +58,9 @@ extension ComposeService {
     "mem_reservation": { $0.spec.task.reservations.memoryBytes = try $1.text(ByteSize.parse) },
     "pids_limit": { $0.spec.task.pidsLimit = try $1.text(NumberText.pidsLimit) },
     "depends_on": { try $0.setDependencies($1) },
-    "post_start": { $0.options.postStart = try $1.list().map($0.hook) },
-    "pre_stop": { $0.options.preStop = try $1.list().map($0.hook) },
+    "pre_start": { $0.options.preStart = try $0.hooks($1, areSteps: true) },
+    "post_start": { $0.options.postStart = try $0.hooks($1) },
+    "pre_stop": { $0.options.preStop = try $0.hooks($1) },
   ]
 
   mutating func setReplicas(_ value: DocumentValue) throws {
@@ -146,7 +147,13 @@ extension ComposeService {
     return (parts.first ?? "", parts.last ?? "")
   }
 
-  private func hook(_ value: DocumentValue) throws -> LifecycleHook {
+  private func hooks(_ value: DocumentValue, areSteps: Bool = false) throws -> [LifecycleHook] {
+    try value.list().map { try hook($0, isStep: areSteps) }
+  }
+
+  private func hook(_ value: DocumentValue, isStep: Bool) throws -> LifecycleHook {
+    let keys =
+      ["command", "user", "privileged", "working_dir", "environment"] + (isStep ? ["image", "per_replica"] : [])
     var hook = LifecycleHook(command: [])
     for field in try value.fields() {
       switch field.key {
@@ -155,10 +162,15 @@ extension ComposeService {
       case "privileged": hook.isPrivileged = try field.value.flag()
       case "working_dir": hook.workingDirectory = try field.value.text()
       case "environment": hook.env = try ComposeEnvironment.variables(try field.value.pairs(), field.value.scope)
-      default: throw DocumentError.unknown(field, ["command", "user", "privileged", "working_dir", "environment"])
+      case "image" where isStep: hook.image = try field.value.text()
+      case "per_replica" where isStep:
+        if try field.value.flag() { try reading.leaveOut(field.value, "a step runs once for all replicas") }
+      default: throw DocumentError.unknown(field, keys)
       }
     }
-    if hook.command.isEmpty { throw value.error("'\(value.name)' has no command; give one with command: PROGRAM") }
+    if hook.command.isEmpty, hook.image.isEmpty {
+      throw value.error("'\(value.name)' has no command; give one with command: PROGRAM")
+    }
     return hook
   }
 

@@ -1,4 +1,5 @@
 import ClusterModel
+import OCI
 
 /// One service of a Compose file.
 struct ComposeService {
@@ -142,14 +143,17 @@ struct ComposeService {
 
   func declared(among siblings: ComposeSiblings, project: ComposeProject) throws -> DeclaredService {
     var (spec, build) = (spec, build)
-    build?.repository =
-      "localhost/" + "\(project.name) \(key)".lowercased().split { !$0.isLetter && !$0.isNumber }.joined(separator: "-")
+    build?.repository = BuildName.repository(for: "\(project.name)-\(key)")
     build?.defaultName = "\(project.name)-\(key)".lowercased()
     if spec.task.container.image.isEmpty {
       guard let build else {
         throw DocumentError(place, "service \(key) has no image; name one with image: NAME[:TAG], or give build")
       }
       spec.task.container.image = build.repository
+    }
+    // A step that names the service's image gets the service's build or digest.
+    for (index, step) in options.preStart.enumerated() where step.image == spec.task.container.image {
+      spec.task.container.options.preStart[index].image = ""
     }
     if isGlobal, replicas != nil {
       throw DocumentError(
@@ -199,6 +203,7 @@ struct ComposeService {
       }
       spec.startsAfter.append(resources.scoped(dependency.name))
       if dependency.restarts { spec.restartsWith.append(resources.scoped(dependency.name)) }
+      if !dependency.isRequired { spec.startsAfterOptional.append(resources.scoped(dependency.name)) }
       switch dependency.condition {
       case .started: if reading.isStack { spec.startsAfterStart.append(resources.scoped(dependency.name)) }
       case .healthy: break

@@ -46,7 +46,7 @@ enum RootSetting {
     let device = task.container.devices.first {
       $0.contains("..") || !confinedDevices.contains(where: $0.hasPrefix)
     }
-    let hasPrivilegedHook = (options.postStart + options.preStop).contains(where: \.isPrivileged)
+    let hasPrivilegedHook = (options.preStart + options.postStart + options.preStop).contains(where: \.isPrivileged)
     let joinsHostNetwork = view.service(named: task.networkOf)?.spec.task.network == .host
     let settings: [(key: String, isSet: Bool)] = [
       ("privileged", options.isPrivileged || hasPrivilegedHook),

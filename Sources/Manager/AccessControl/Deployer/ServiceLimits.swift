@@ -56,7 +56,7 @@ enum ServiceLimits {
     let service: [Rule] = [
       .free(\.mode), .free(\.update), .free(\.rollback), .free(\.schedule), .free(\.startsAfter),
       .free(\.startsAfterCompletion), .free(\.startsAfterStart), .free(\.usesGRPC), .free(\.imageUpdates),
-      .free(\.uncopiedTargets), .free(\.restartsWith),
+      .free(\.uncopiedTargets), .free(\.restartsWith), .free(\.startsAfterOptional),
     ]
     let task: [Rule] = [
       .free(\.task.limits), .free(\.task.reservations), .free(\.task.restart), .free(\.task.pidsLimit),
@@ -96,7 +96,7 @@ enum ServiceLimits {
       .option(\.livePaths), .option(\.oomScoreAdjust), .option(\.postStart), .option(\.preStop),
       .option(\.isPrivileged), .option(\.sharesHostPID), .option(\.sharesHostIPC), .option(\.securityOptions),
       .option(\.sysctls), .option(\.deviceCgroupRules), .option(\.dockerAPIPaths), .option(\.readsDockerLogs),
-      .option(\.logTag),
+      .option(\.logTag), .option(\.preStart), .option(\.logAddress), .option(\.logLabels),
     ]
   }
 

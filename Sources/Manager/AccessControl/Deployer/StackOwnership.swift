@@ -85,8 +85,8 @@ struct StackOwnership {
 
   func users(of image: ImageReference) -> [ServiceSpec] {
     view.services.map(\.spec).filter { spec in
-      guard let other = try? ImageReference(spec.task.container.image) else { return false }
-      return other.loginName == image.loginName && other.repository == image.repository
+      ([spec.task.container.image] + spec.task.container.stepImages).compactMap { try? ImageReference($0) }
+        .contains { $0.loginName == image.loginName && $0.repository == image.repository }
     }
   }
 

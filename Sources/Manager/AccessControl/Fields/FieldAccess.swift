@@ -64,7 +64,7 @@ enum FieldAccess {
     ContainerOptions: privileged sysctls extra_hosts dns dns_search dns_options groups shm_bytes tty stdin_open host_pid
       host_ipc security_options device_cgroup_rules pull_policy log_max_bytes log_max_files docker_api_paths
       exposed_ports keep_files unset_env cpu_shares memory_swap_bytes oom_score_adjust post_start pre_stop live_paths
-      log_driver log_tag docker_logs
+      pre_start log_driver log_tag docker_logs log_address log_labels
     ContainerSpec: image ~entrypoint entrypoint_set ~args =env user working_directory hostname ~labels mounts read_only
       cap_add cap_drop devices init stop_signal stop_grace ulimits allow_new_privileges secrets secret_env configs
       options
@@ -88,10 +88,10 @@ enum FieldAccess {
     DeployProblem: name message last_lines complete
     DeployProgress: name succeeded done total verb steps setbacks
     DeployScope: names recreated no_start keep_templates skip_dependencies extra_volumes renew_anonymous_volumes
-    DeployWatch: rollouts jobs way_back lenient only_replicas skip_monitor
+    DeployWatch: rollouts jobs way_back lenient only_replicas skip_monitor optional
     DownService: name since virtual_ip image digest
     Drill: destination restore_time start_time
-    EndRunRequest: task remove
+    EndRunRequest: task remove control
     Event: at kind action id name node_id message index caller stack services next_step length
     ExecRequest: start stdin resize stdin_closed
     ExecResponse: stdout stderr exit_code
@@ -151,7 +151,7 @@ enum FieldAccess {
     IngressSettings: email acme_server acme_ca image constraints address trusted_proxies
     JobSchedule: expression time_zone timeout
     KeyNote: key counter user subpath
-    LifecycleHook: ~command user working_directory =env privileged
+    LifecycleHook: ~command user working_directory =env privileged image
     ListAlertsRequest: page
     ListAlertsResponse: alerts next_page_token
     ListAuditRequest: page since by stack
@@ -246,15 +246,15 @@ enum FieldAccess {
     SecretReference: name target uid gid mode secret_id version owned_by_user
     Service: id meta spec revision deleting tally revisions rollout waits_to_start waiting_for image_digests virtual_ip
       pins awaited_jobs control applied_control pulled_digest schedule_state port_node_id image_check state
-      spare_image_node_id
+      spare_image_node_id unprepared_revisions project_labels
     ServiceChange: spec version position relative_mounts recreate no_start from_compose states_pull_policy
       build_repository built_image gateway_order any_gpu_vendor spreads_replicas
     ServiceControl: stopped generation grace kill signal after_updates
-    ServiceLogsRequest: service task follow tail since until accepts_batches skipped_tasks
+    ServiceLogsRequest: service task follow tail since until accepts_batches skipped_tasks task_since
     ServiceRevision: number task made_at
     ServiceSpec: name ~labels replicated global task update rollback starts_after starts_after_completion
       starts_after_start schedule https http grpc backups standbys image_updates no_copy restarts_with
-      default_standby no_standby disposable
+      default_standby no_standby disposable starts_after_optional
     ServiceState: level text
     ServiceTally: running desired updated
     SignalTaskRequest: task signal
@@ -293,12 +293,12 @@ enum FieldAccess {
       leaves_files files_of
     TaskHealth: state ready output last_lines
     TaskProcess: task_id pid parent_pid user age cpu_time resident_bytes command
-    TaskRun: job scheduled_at attached remove timeout preferred_node_id only_container
+    TaskRun: job scheduled_at attached remove timeout preferred_node_id only_container step
     TaskSpec: container limits reservations restart placement network ports pids_limit readiness liveness
       ignore_image_health networks network_aliases pin dns_round_robin network_of image_check_timings
     TaskStatus: attempt state message since container_id pid address last_exit next_attempt_at health image_check
       standby image_digest mounted_volumes anonymous_volumes exposed_ports next_image post_start_done post_start_failure
-      warnings stopped control_generation loaded_digest memory_kills
+      warnings stopped control_generation loaded_digest memory_kills started_at
     MemoryKills: attempt count last_at
     TerminalSize: columns rows
     Ulimit: name soft hard

@@ -61,6 +61,7 @@ struct StackReach {
       "pid: host": options.sharesHostPID,
       "ipc: host": options.sharesHostIPC,
       "network_mode: host": task.network == .host,
+      "pre_start.privileged": container.hasPrivilegedStep,
       "post_start.privileged": options.postStart.contains(where: \.isPrivileged),
       "pre_stop.privileged": options.preStop.contains(where: \.isPrivileged),
       "volumes: the Docker socket": !options.dockerAPIPaths.isEmpty,
@@ -68,10 +69,13 @@ struct StackReach {
       "oom_score_adj: \(options.oomScoreAdjust)": options.oomScoreAdjust < 0,
       // With an arbitrary tag, a container could pose as a system program in the log.
       "logging.options.tag: \(options.logTag)": !options.logTag.isEmpty,
+      // The messages are sent from the host, which reaches more than a container does.
+      "logging.options.gelf-address: \(options.logAddress)": !options.logAddress.isEmpty,
     ]
     let lists = [
       "cap_add": container.capAdd.map(RootSetting.capability).filter { !RootSetting.defaultCapabilities.contains($0) },
       "sysctls": options.sysctls,
+      "logging.options.labels": options.logLabels,
       "security_opt": options.securityOptions,
       "device_cgroup_rules": options.deviceCgroupRules,
     ]
@@ -95,7 +99,7 @@ struct StackReach {
       }
       return "\(secret.kind.noun)s: \(secret.name)"
     }
-    if !ownership.mayRun(task.container.image) { keys.append("image: \(task.container.image)") }
+    keys += ([task.container.image] + task.container.stepImages).filter { !ownership.mayRun($0) }.map { "image: \($0)" }
     let owner = view.service(named: task.networkOf)?.spec
     if !task.networkOf.isEmpty, owner.map(ownership.mayChange) != true {
       keys.append("network_mode: service:\(task.networkOf)")

@@ -49,6 +49,9 @@ struct ServiceConditions {
 
   private func health() -> Condition? {
     if service.waitsToStart { return blocked() }
+    if let step = view.currentStep(of: service), step.stepFailure != nil {
+      return condition("job-failed", .critical, "failed a step of its pre_start", [step], next: logs)
+    }
     return service.spec.schedule != nil
       ? job() : crashLoop() ?? gap() ?? memoryKill() ?? survivedMemoryKill() ?? slowCrashLoop()
   }

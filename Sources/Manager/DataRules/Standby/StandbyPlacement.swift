@@ -190,7 +190,8 @@ package struct StandbyPlacement {
   private func canRemoveFence(_ task: TaskSpec) -> Bool {
     withOwners(task).map(\.container).contains { container in
       let added = container.capAdd.map { $0.uppercased().replacing("CAP_", with: "") }
-      return container.options.isPrivileged || added.contains("NET_ADMIN") || added.contains("ALL")
+      return container.options.isPrivileged || container.hasPrivilegedStep || added.contains("NET_ADMIN")
+        || added.contains("ALL")
     }
   }
 

@@ -41,7 +41,7 @@ package enum DisposableVolumes {
     after report: TaskStatus, of task: ClusterTask, changed: [ClusterVolume], in view: StoreView
   ) -> [ClusterVolume] {
     guard let service = view.service(task.serviceID), service.spec.isDisposable, task.slot > 0, !task.isOneOff,
-      task.isMeantToRun, report.state == .running, task.status.state != .running
+      !task.isStep, task.isMeantToRun, report.state == .running, task.status.state != .running
     else { return changed }
     let mounted = Set(task.allVolumes(imageVolumes: report.bounded.anonymousVolumes).map(\.volumeID))
     let named = Set(view.services.flatMap(\.volumeSources).map { $0.lowercased() })

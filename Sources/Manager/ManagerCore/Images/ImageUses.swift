@@ -15,6 +15,7 @@ package struct ImageUses {
       let templates = service.revisions.map { ($0.number, $0.task) } + [(service.revision, service.spec.task)]
       for (revision, template) in templates {
         add(template.container.image(pinnedTo: service.imageDigests[revision] ?? ""), of: service.spec.name)
+        for image in template.container.stepImages { add(image, of: service.spec.name) }
       }
     }
     for task in view.tasks {

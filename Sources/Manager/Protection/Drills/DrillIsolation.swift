@@ -17,7 +17,7 @@ enum DrillIsolation {
   static func obstacle(to task: TaskSpec) -> String? {
     let container = task.container
     let options = container.options
-    if options.isPrivileged { return "it is privileged" }
+    if options.isPrivileged || container.hasPrivilegedStep { return "it is privileged" }
     if task.network == .host || options.sharesHostPID || options.sharesHostIPC {
       return "it uses a namespace of its node"
     }

@@ -45,6 +45,7 @@ package enum ControlRules {
       if task.hasGivenUp, !service.control.isStopped { try runAgain(task, now: now, in: &transaction) }
     }
     if action != .start { try RunEnd.stopJobRuns(of: service, now: now, in: &transaction) }
+    if !service.control.isStopped { try RunEnd.retryFailedSteps(of: service, now: now, in: &transaction) }
     if service != old { try transaction.put(service) }
   }
 
@@ -52,6 +53,7 @@ package enum ControlRules {
   static func startEndedTasks(
     of service: ClusterService, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
+    try RunEnd.retryFailedSteps(of: service, now: now, in: &transaction)
     let spec = service.spec
     let isJob =
       !spec.task.followsCompose || spec.task.restart.condition == .none

@@ -43,6 +43,7 @@ extension ServiceSpec {
   /// Validates the spec. Only the image's syntax is checked; the worker that pulls it finds out whether it exists.
   package func validate() throws(WarrenError) {
     try validate(checkingImage: Self.checkImage)
+    for image in task.container.stepImages { try Self.checkImage(image) }
     if let schedule { _ = try Timetable(schedule) }
     if let schedule = imageUpdates?.schedule { _ = try Timetable(schedule) }
   }

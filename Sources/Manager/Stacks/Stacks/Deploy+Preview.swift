@@ -18,10 +18,11 @@ extension Deploy {
     for task in view.tasks where view.service(task.serviceID)?.deleting == true {
       try scratch.remove(task)
     }
-    for var service in ids.compactMap(view.service) where service.waitsToStart {
+    for var service in ids.compactMap(view.service) where service.waitsToStart || service.awaitsSteps {
       service.waitsToStart = false
       service.spec.startsAfterCompletion = []
       service.awaitedJobs = []
+      service.unpreparedRevisions = []
       try scratch.put(service)
     }
     let reconciler = Reconciler(now: now, newID: { .random() }, budget: TransactionBudget())

@@ -176,6 +176,7 @@ package enum DeployHistory {
   package static func hasFailed(_ deploy: StackDeploy, of stack: ClusterStack, in view: StoreView) -> Bool {
     guard deploy.number == stack.deploys.last else { return stack.failedDeploys.contains(deploy.number) }
     return deploy.images.keys.compactMap(view.service(named:)).contains { service in
+      if service.awaitsSteps, service.isMeantToRun { return true }
       if service.awaitsJobs, !StartGate.blockers(of: service, in: view).isEmpty { return true }
       guard let rollout = service.rollout else { return false }
       let digest = deploy.digests[service.spec.name]

@@ -155,6 +155,8 @@ extension ClusterService {
     forgetRevisions(but: from)
     imageDigests = imageDigests.filter { self.template(of: $0.key) != nil }
     awaitedJobs = awaitedJobs.filter { self.template(of: $0.revision) != nil }
+    unpreparedRevisions = unpreparedRevisions.filter { self.template(of: $0) != nil }
+    if kind == .update { requireSteps() }
   }
 
   private mutating func forgetRevisions(but kept: UInt64) {

@@ -15,8 +15,8 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   package var revisions: [ServiceRevision] = []
   /// The latest rollout, finished or not. Nil if the template has never changed.
   package var rollout: Rollout?
-  /// Whether the service was created with `startsAfter` and has not started yet. It gets its first tasks once the
-  /// services listed there are up.
+  /// Whether the service was created with `startsAfter` or `preStart`, and has not started yet. It starts once the
+  /// services in `startsAfter` are up.
   package var waitsToStart = false
   /// For each revision, the digest of the image that its first task ran. The revision's later tasks use the same image.
   package var imageDigests: [UInt64: String] = [:]
@@ -26,6 +26,11 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   package var pins: [Int: NodeID] = [:]
   /// The jobs that the service's revisions still wait for.
   package var awaitedJobs: [AwaitedJob] = []
+  /// The revisions that get no task until their `preStart` steps have completed.
+  package var unpreparedRevisions: Set<UInt64> = []
+  /// Compose's labels for the directory and the files of the service's last deploy. They are not in the spec, so that a
+  /// deploy of the same files from another place changes nothing.
+  package var projectLabels: [String: String] = [:]
   package var control = ServiceControl()
   /// The stop, start or restart request that is in effect for the tasks. A new request waits in `control`, and is
   /// copied here when the dependency order of the services allows it.
@@ -44,7 +49,7 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   package init(id: ServiceID, spec: ServiceSpec) {
     self.id = id
     self.spec = spec
-    waitsToStart = !spec.startsAfter.isEmpty
+    waitsToStart = !spec.startsAfter.isEmpty || !spec.task.container.options.preStart.isEmpty
   }
 
   package var isMeantToRun: Bool { !deleting && !control.isStopped && spec.mode.replicas != 0 }

@@ -7,7 +7,7 @@ package struct ContainerOptions: Hashable, Sendable {
   }
 
   /// Where a container's output goes in addition to the task's log files.
-  package enum LogDriver: String, Sendable, CaseIterable, Codable { case local, journald }
+  package enum LogDriver: String, Sendable, CaseIterable, Codable { case local, journald, gelf }
 
   /// The placeholder for the node's own address in `extraHosts`.
   package static let hostGateway = "host-gateway"
@@ -39,8 +39,12 @@ package struct ContainerOptions: Hashable, Sendable {
   package var logMaxFiles = 0
   /// Nil means the node's default.
   package var logDriver: LogDriver?
-  /// The tag of the container's entries in journald. Empty means the service's name.
+  /// The tag of the container's entries in journald or GELF. Empty means the driver's default.
   package var logTag = ""
+  /// Where the driver `gelf` sends to, as `udp://HOST:PORT`.
+  package var logAddress = ""
+  /// The keys of the container's labels that the driver `gelf` adds to each message.
+  package var logLabels: [String] = []
   /// Where the socket of the read-only Docker API is mounted.
   package var dockerAPIPaths: [String] = []
   /// Whether the Docker API also shows the containers on the task's node, with their logs and statistics.
@@ -57,6 +61,8 @@ package struct ContainerOptions: Hashable, Sendable {
   /// The limit on memory and swap together. 0 means no swap, and -1 means unlimited swap.
   package var memorySwapBytes: Int64 = 0
   package var oomScoreAdjust = 0
+  /// The steps that have to complete before a new revision of the service gets its first task.
+  package var preStart: [LifecycleHook] = []
   package var postStart: [LifecycleHook] = []
   package var preStop: [LifecycleHook] = []
   package var livePaths: [LivePath] = []
@@ -69,8 +75,14 @@ package struct ContainerOptions: Hashable, Sendable {
       sysctls, extraHosts, dns, dnsSearch, dnsOptions, groups, securityOptions, deviceCgroupRules, dockerAPIPaths,
       exposedPorts,
     ]
-      + [unsetEnv, [logTag]] + (postStart + preStop).map(\.texts)
+      + [unsetEnv, [logTag, logAddress], logLabels] + (preStart + postStart + preStop).map(\.texts)
       + livePaths.map { [$0.nodeID.rawValue, $0.source, $0.target] + $0.copyTargets }
+  }
+
+  /// Nil if `logAddress` is not valid.
+  package var logReceiver: HostPort? {
+    guard logAddress.hasPrefix("udp://"), logAddress.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f }) else { return nil }
+    return HostPort(String(logAddress.dropFirst("udp://".count)))
   }
 
   /// Whether the container needs a TTY. When output goes to a log driver, containerd can keep stdin open only on a TTY.

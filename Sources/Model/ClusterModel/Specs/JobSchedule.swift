@@ -19,6 +19,10 @@ extension ServiceSpec {
       throw .outOfRange("the job timeout", use: "0s for none, or at most 8760h")
     }
     try validateModeOfJob()
+    if !task.container.options.preStart.isEmpty {
+      throw .invalid(
+        "job \(name) cannot have pre_start", "it only runs by its schedule", "put the steps in its command")
+    }
     if !task.ports.isEmpty {
       throw .invalid("job \(name) cannot publish ports", "its runs get no traffic", "leave the ports out")
     }

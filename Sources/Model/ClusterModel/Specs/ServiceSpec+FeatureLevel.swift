@@ -40,7 +40,9 @@ extension ContainerSpec {
     if options != ContainerOptions() || hostname.contains("{") { .stacks }
     if !options.postStart.isEmpty || !options.preStop.isEmpty { .compose }
     if options.logDriver == .journald || options.readsDockerLogs { .verification }
+    if options.logDriver == .gelf || !options.logAddress.isEmpty || !options.logLabels.isEmpty { .survival }
     if devices.contains(where: CDIName.isValid) { .resilience }
+    if !options.preStart.isEmpty { .survival }
   }
 }
 

@@ -1,8 +1,11 @@
-/// The settings of a run: a task for a one-off command or a scheduled job. A run starts at most once, is not a replica,
-/// and gets none of the service's traffic. The task's `slot` only selects the replica whose data the run mounts.
+/// The settings of a run: a task for a one-off command, a scheduled job or a step of `preStart`. A run starts at most
+/// once, is not a replica, and gets none of the service's traffic. The task's `slot` only selects the replica whose
+/// data the run mounts.
 package struct TaskRun: Hashable, Sendable {
-  /// Whether this is a run of a scheduled job. Otherwise it is a one-off command.
+  /// Whether this is a run of a scheduled job, or a step of `preStart`. Otherwise it is a one-off command.
   package var isJob = false
+  /// The number of the step of `preStart`, from 1. 0 for any other run.
+  package var step = 0
   /// The scheduled time that the run belongs to. Nil if it was started manually.
   package var scheduledAt: Timestamp?
   /// Whether the process starts only once a client has attached, and is stopped when that client disconnects.
@@ -21,6 +24,8 @@ package struct TaskRun: Hashable, Sendable {
 
 extension ClusterTask {
   package var isOneOff: Bool { run?.isJob == false }
+  /// Whether the task is a one-off command whose files stay after its end, until it is removed.
+  package var isKeptRun: Bool { isOneOff && run?.isRemovedAfterwards == false }
   /// Whether the task is a run with `--rm` that has ended. It is kept only so that its client can read the result.
   package var awaitsRemoval: Bool { run?.isRemovedAfterwards == true && status.state.isTerminal }
   /// Whether the task gets the traffic of its service's names and virtual IP.
@@ -53,7 +58,10 @@ extension ClusterTask {
     spec.placement.maxPerNode = 0
     spec.container.options.keepsFiles = false
     for index in spec.networks.indices where !run.isOnlyContainer { spec.networks[index].address = nil }
-    if run.isJob {
+    spec.container.options.preStart = []
+    if run.step > 0 {
+      become(service.spec.task.container.options.preStart[run.step - 1])
+    } else if run.isJob {
       self.run?.timeout = service.spec.schedule?.timeout ?? .zero
     } else {
       // A one-off command reserves no resources: the node with its data may have no room for a second reservation.

@@ -45,11 +45,21 @@ extension ContainerOptions {
     try require([logTag], "log tag", "use one line of at most 255 bytes") {
       $0.utf8.count <= 255 && $0.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7f }
     }
+    if logDriver == .gelf || !logAddress.isEmpty, logReceiver == nil {
+      throw .invalid(
+        "the address \(logAddress.quoted) of the log driver gelf is not valid", "only UDP is supported",
+        "use udp://HOST:PORT")
+    }
+    try require(logLabels, "log label", "use the key of a label") { !$0.isEmpty && $0.utf8.count <= 255 }
+    if logLabels.count > 32 { throw .outOfRange("\(logLabels.count) labels for the log driver", use: "at most 32") }
     if readsDockerLogs, dockerAPIPaths.isEmpty {
       throw .invalid(
         "docker-logs is not valid", "the service has no Docker API", "mount /var/run/docker.sock, or add --docker-api")
     }
-    for hook in postStart + preStop { try hook.validate() }
+    for hook in preStart + postStart + preStop { try hook.validate() }
+    if (postStart + preStop).contains(where: { !$0.image.isEmpty }) {
+      throw .invalid("a hook is not valid", "only a step of pre_start has an image", "leave the image out")
+    }
     if cpuShares != 0, !(2...262_144).contains(cpuShares) {
       throw .outOfRange("CPU shares \(cpuShares)", use: "2 to 262144")
     }
@@ -66,8 +76,8 @@ extension ContainerOptions {
 
 extension LifecycleHook {
   fileprivate func validate() throws(WarrenError) {
-    let what = "a post_start or pre_stop hook is not valid"
-    if command.first?.isEmpty != false { throw .invalid(what, "its command is empty", "name a program") }
+    let what = "a pre_start, post_start or pre_stop hook is not valid"
+    if command.first?.isEmpty ?? image.isEmpty { throw .invalid(what, "its command is empty", "name a program") }
     if texts.contains(where: \.hasNUL) { throw .invalid(what, "it contains a NUL byte", "remove that") }
     if !workingDirectory.isEmpty, !workingDirectory.hasPrefix("/") {
       throw .invalid(what, "its working directory is relative", "use an absolute path")

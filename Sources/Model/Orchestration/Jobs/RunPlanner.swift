@@ -1,7 +1,8 @@
 import ClusterModel
 
-/// Plans a service's runs (tasks that start at most once): it creates the scheduled ones, and cleans up those that have
-/// ended. A run that a node may have started is never replaced. The planner has no I/O and no clock.
+/// Plans a service's runs (tasks that start at most once): it creates the scheduled ones and the steps of `pre_start`,
+/// and cleans up those that have ended. A run that a node may have started is never replaced. The planner has no I/O
+/// and no clock.
 struct RunPlanner {
   /// How long a manually started run may wait for a node, so that a forgotten command cannot start hours later.
   static let placementLimit = Duration.seconds(15)
@@ -17,15 +18,18 @@ struct RunPlanner {
   private var service: ClusterService { planner.service }
   private var now: Timestamp { planner.now }
 
-  /// - Parameter isHeld: whether a scheduled run must wait even if it is due.
+  /// - Parameters:
+  ///   - isHeld: whether a scheduled run must wait even if it is due.
+  ///   - blockedSlot: the slot that waits for the steps of `pre_start`, if any.
   static func plan(
-    service: ClusterService, runs: [ClusterTask], nodes: NodeDirectory, isHeld: Bool, now: Timestamp,
-    newID: @escaping () -> TaskID
+    service: ClusterService, runs: [ClusterTask], nodes: NodeDirectory, isHeld: Bool,
+    blockedSlot: ServicePlanner.Slot.Key? = nil, now: Timestamp, newID: @escaping () -> TaskID
   ) -> ServicePlan {
     var runner = Self(planner: ServicePlanner(service: service, tasks: runs, nodes: nodes, now: now, newID: newID))
     runner.planner.bringBackWhatIsAhead()
     for task in runs { runner.review(task) }
     runner.followSchedule(isHeld: isHeld)
+    if let blockedSlot { runner.startNextStep(on: blockedSlot.node) }
     for isJob in [true, false] {
       runner.planner.trimHistory(runner.planner.tasks.values.filter { $0.run?.isJob == isJob && !$0.awaitsRemoval })
     }
@@ -35,11 +39,12 @@ struct RunPlanner {
   private mutating func review(_ task: ClusterTask) {
     guard let run = task.run else { return }
     if run.isJob, task.revision == service.revision, service.imageDigests[task.revision] == nil,
-      !task.status.imageDigest.isEmpty, !service.waitsToStart
+      !task.status.imageDigest.isEmpty, !service.waitsToStart,
+      task.spec.container.image == service.spec.task.container.image
     {
       planner.service.imageDigests[task.revision] = task.status.imageDigest
     }
-    if service.deleting { return planner.retire(task, as: .remove) }
+    if service.deleting || task.isStep && task.revision != service.revision { return planner.retire(task, as: .remove) }
     if !task.isMeantToRun || task.status.state.isTerminal || hasToEnd(task, run) {
       planner.retire(task, as: .shutdown)
     } else if !task.isPlaced, run.scheduledAt != nil, task.revision != service.revision {
@@ -54,7 +59,7 @@ struct RunPlanner {
   private mutating func hasToEnd(_ task: ClusterTask, _ run: TaskRun) -> Bool {
     guard task.isPlaced else {
       if run.scheduledAt != nil { return service.spec.schedule == nil || service.spec.mode.replicas == 0 }
-      return hasPassed(Self.placementLimit, since: task.status.since)
+      return !task.isStep && hasPassed(Self.placementLimit, since: task.status.since)
     }
     guard let node = planner.node(of: task), !planner.hasToGo(task) else { return true }
     if let deadline = node.drainDeadline, deadline > now { wake(at: deadline) }
@@ -62,7 +67,7 @@ struct RunPlanner {
     // The run may still be active on the unreachable node. That node enforces the run's timeout, so the next run can
     // start without overlap once the timeout has passed.
     let limit = run.timeout + task.spec.container.stopGrace
-    return run.isAttached || run.timeout > .zero && hasPassed(limit, since: node.meta.updatedAt)
+    return run.isAttached || task.isStep || run.timeout > .zero && hasPassed(limit, since: node.meta.updatedAt)
   }
 
   private mutating func followSchedule(isHeld: Bool) {
@@ -86,8 +91,22 @@ struct RunPlanner {
     if let next = state.nextRunAt, next > now { wake(at: next) }
   }
 
-  private mutating func create(_ run: TaskRun) {
-    let task = ClusterTask(id: planner.newID(), run, of: service, at: now)
+  /// - Parameter node: the node of a global service's slot.
+  private mutating func startNextStep(on node: NodeID?) {
+    let last = service.currentStep(among: planner.tasks.values)
+    var run = TaskRun()
+    run.isJob = true
+    run.step = (last?.run?.step ?? 0) + 1
+    guard last == nil || last?.status.state == .complete,
+      run.step <= service.spec.task.container.options.preStart.count,
+      !planner.tasks.values.contains(where: { $0.isStep && !$0.status.state.isTerminal })
+    else { return }
+    create(run, on: node)
+  }
+
+  private mutating func create(_ run: TaskRun, on node: NodeID? = nil) {
+    var task = ClusterTask(id: planner.newID(), run, of: service, at: now)
+    task.nodeID = node
     planner.tasks[task.id] = task
   }
 

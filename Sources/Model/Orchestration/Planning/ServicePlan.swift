@@ -10,6 +10,8 @@ package struct ServicePlan: Equatable {
   package var removesService = false
   /// When to plan again even if nothing changes, for example at the end of a backoff.
   package var wakeAt: Timestamp?
+  /// The first slot whose new task waits for the steps of `pre_start`.
+  var blockedSlot: ServicePlanner.Slot.Key?
 
   package var isEmpty: Bool { puts.isEmpty && removals.isEmpty && service == nil && !removesService }
 }

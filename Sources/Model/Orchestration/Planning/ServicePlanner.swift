@@ -29,6 +29,8 @@ package struct ServicePlanner {
   var isMovable = false
   /// The slots that this plan selects for updating to the service's current revision.
   var turn: Set<Slot.Key> = []
+  /// See `ServicePlan.blockedSlot`.
+  private var blockedSlot: Slot.Key?
   private let serviceBefore: ClusterService
 
   init(
@@ -113,7 +115,7 @@ package struct ServicePlanner {
       removals: before.values.filter { tasks[$0.id] == nil }.sorted { $0.id < $1.id },
       service: service == serviceBefore ? nil : service,
       removesService: service.deleting && tasks.isEmpty,
-      wakeAt: wakeAt)
+      wakeAt: wakeAt, blockedSlot: blockedSlot)
   }
 
   /// Reconciles one slot (or a global service on one node) towards exactly one task that is meant to run, with the
@@ -191,6 +193,10 @@ package struct ServicePlanner {
 
   private mutating func create(_ slot: Slot, _ template: Template) {
     if service.appliedControl.isStopped, !service.appliedControl.isOnlyCreated { return }
+    if service.unpreparedRevisions.contains(template.number) {
+      if template.number == service.revision { blockedSlot = blockedSlot ?? slot.key }
+      return
+    }
     var task = ClusterTask(
       id: newID(), serviceID: service.id, serviceName: service.spec.name, slot: slot.key.number,
       revision: template.number, spec: template.spec)

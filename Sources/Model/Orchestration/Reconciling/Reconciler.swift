@@ -52,8 +52,10 @@ package struct Reconciler {
         outcome.done[id] = .some(nil)
         continue
       }
-      let isHeld = !transaction.mayStart(service)
-      var plan = planSlots(of: service, isHeld: isHeld, nodes, in: transaction)
+      let earliestStart = transaction.earliestStart(of: service).flatMap { $0 > now ? $0 : nil }
+      let isHeld = earliestStart != nil || !transaction.mayStart(service)
+      var plan = planSlots(of: service, isHeld: isHeld, isEarly: earliestStart != nil, nodes, in: transaction)
+      plan.wakeAt = [plan.wakeAt, earliestStart].compactMap(\.self).min()
       addRuns(of: plan.service ?? service, isHeld: isHeld, nodes, in: transaction, to: &plan)
       let saved = transaction
       do {
@@ -76,8 +78,10 @@ package struct Reconciler {
     return outcome
   }
 
+  /// - Parameter isEarly: whether the service's `earliestStart` is still ahead.
   private func planSlots(
-    of service: ClusterService, isHeld: Bool, _ nodes: NodeDirectory, in transaction: some ReconcilerTransaction
+    of service: ClusterService, isHeld: Bool, isEarly: Bool, _ nodes: NodeDirectory,
+    in transaction: some ReconcilerTransaction
   ) -> ServicePlan {
     // No wake-up time is needed: `Agenda` plans the service again when its dependencies change.
     let awaitsFirstStart = service.waitsToStart && isHeld
@@ -86,11 +90,14 @@ package struct Reconciler {
     var service = service
     let areJobsDone = service.awaitsJobs && !isHeld
     let begins = service.waitsToStart || areJobsDone
+    if service.waitsToStart { service.requireSteps() }
     service.waitsToStart = false
     if begins { service.setAwaitedJobs([]) }
-    let applies = service.control != service.appliedControl && transaction.mayApplyControl(of: service)
+    let applies = service.control != service.appliedControl && !isEarly && transaction.mayApplyControl(of: service)
     if applies { service.appliedControl = service.control }
     let tasks = transaction.tasks(ofService: service.id)
+    let isPrepared = service.awaitsSteps && hasRunSteps(service, tasks, in: transaction)
+    if isPrepared { service.unpreparedRevisions.remove(service.revision) }
     let staying = tasks.filter { task in
       guard task.isMeantToRun, let node = task.nodeID.flatMap({ nodes[$0] }) else { return false }
       guard node.availability == .drain || node.isRebooting || node.state == .down,
@@ -109,8 +116,17 @@ package struct Reconciler {
     if staying.contains(where: { $0.nodeID.map(nodes.isUp) == false }) {
       plan.wakeAt = min(plan.wakeAt ?? now + .seconds(10), now + .seconds(10))
     }
-    if begins || applies, plan.service == nil, !plan.removesService { plan.service = service }
+    if begins || applies || isPrepared, plan.service == nil, !plan.removesService { plan.service = service }
     return plan
+  }
+
+  /// Whether the last step of `pre_start` has completed, or an update has returned to a revision that still has a task.
+  private func hasRunSteps(
+    _ service: ClusterService, _ tasks: [ClusterTask], in transaction: some ReconcilerTransaction
+  ) -> Bool {
+    if tasks.contains(where: { $0.isMeantToRun && $0.revision == service.revision }) { return true }
+    let step = service.currentStep(among: transaction.runs(ofService: service.id))
+    return step?.status.state == .complete && step?.run?.step == service.spec.task.container.options.preStart.count
   }
 
   private func addRuns(
@@ -118,10 +134,13 @@ package struct Reconciler {
     to plan: inout ServicePlan
   ) {
     let runs = transaction.runs(ofService: service.id)
-    if runs.isEmpty, service.spec.schedule == nil, service.scheduleState == ScheduleState() { return }
+    if runs.isEmpty, !service.awaitsSteps, service.spec.schedule == nil, service.scheduleState == ScheduleState() {
+      return
+    }
     // A service that has just become a job may still have a task that is stopping, and a run must not overlap with it.
     let isHeld = isHeld || service.appliedControl.isStopped || !transaction.tasks(ofService: service.id).isEmpty
-    let more = RunPlanner.plan(service: service, runs: runs, nodes: nodes, isHeld: isHeld, now: now, newID: newID)
+    let more = RunPlanner.plan(
+      service: service, runs: runs, nodes: nodes, isHeld: isHeld, blockedSlot: plan.blockedSlot, now: now, newID: newID)
     plan.puts += more.puts
     plan.removals += more.removals
     plan.service = more.service ?? plan.service

@@ -22,7 +22,8 @@ import WarrenProto
     options.docker_api_paths options.host_ipc options.host_pid options.live_paths options.oom_score_adjust
     options.post_start options.pre_stop options.privileged options.security_options options.sysctls
     placement.constraints standbys task.network task.network_aliases task.network_of task.networks task.ports
-    options.docker_logs options.log_tag default_standby disposable
+    options.docker_logs options.log_tag options.log_address options.log_labels default_standby disposable
+    options.pre_start
     """
   /// The fields that change only what runs. `DeployerTests` covers the labels that are an exception.
   private static let allowed = """
@@ -34,7 +35,7 @@ import WarrenProto
     options.unset_env placement.max_per_node placement.spread replicated rollback schedule starts_after
     starts_after_completion starts_after_start task.dns_round_robin task.ignore_image_health task.image_check_timings
     task.limits task.liveness task.pids_limit task.pin task.readiness task.reservations task.restart update
-    options.log_driver image_updates no_copy restarts_with no_standby
+    options.log_driver image_updates no_copy restarts_with no_standby starts_after_optional
     """
 
   private func paths(in message: String, _ schema: ProtoSchema) -> [[String]] {

@@ -24,6 +24,7 @@ extension RandomModel {
     value.scheduledAt = optional { $0.time() }
     value.isAttached = bool()
     value.isOnlyContainer = bool()
+    value.step = count()
     value.isRemovedAfterwards = bool()
     value.timeout = duration()
     value.preferredNode = optional { NodeID("n" + $0.text()) }

@@ -17,6 +17,7 @@ extension RandomModel {
     value.user = text()
     value.workingDirectory = text()
     value.env = texts()
+    value.image = text()
     value.isPrivileged = bool()
     return value
   }

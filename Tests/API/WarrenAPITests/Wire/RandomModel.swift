@@ -90,7 +90,9 @@ extension RandomModel {
     value.pullPolicy = pick(ContainerOptions.PullPolicy.allCases)
     value.logMaxBytes = Int64(count())
     value.logMaxFiles = count()
-    value.logDriver = pick([nil, .local, .journald])
+    value.logDriver = pick([nil, .local, .journald, .gelf])
+    value.logAddress = text()
+    value.logLabels = texts()
     value.logTag = text()
     value.readsDockerLogs = bool()
     value.dockerAPIPaths = texts()
@@ -101,6 +103,7 @@ extension RandomModel {
     value.cpuShares = count()
     value.memorySwapBytes = Int64(count()) - 1
     value.oomScoreAdjust = int(-1000...1000)
+    value.preStart = list { $0.hook() }
     value.postStart = list { $0.hook() }
     value.preStop = list { $0.hook() }
     value.exposedPorts = texts()
@@ -161,6 +164,7 @@ extension RandomModel {
     spec.startsAfter = texts()
     spec.uncopiedTargets = texts()
     spec.restartsWith = texts()
+    spec.startsAfterOptional = texts()
     spec.startsAfterCompletion = texts()
     spec.startsAfterStart = texts()
     spec.schedule = optional { $0.schedule() }
@@ -187,6 +191,8 @@ extension RandomModel {
     value.pulledDigest = text()
     for _ in 0..<int(0...2) { value.imageDigests[uint64()] = text() }
     for _ in 0..<int(0...2) { value.pins[count()] = NodeID(text()) }
+    value.unpreparedRevisions = Set(list { $0.uint64() })
+    value.projectLabels = labels()
     value.awaitedJobs = list { AwaitedJob(revision: $0.uint64(), job: $0.text(), jobRevision: $0.uint64()) }
     value.virtualIP = optional { $0.address() }
     value.revisions = (0..<int(0...2)).map { _ in
@@ -257,6 +263,7 @@ extension RandomModel {
     value.isPostStartDone = bool()
     value.postStartFailure = text()
     value.warnings = texts()
+    value.startedAt = optional { $0.time() }
     value.memoryKills = optional { MemoryKills(attempt: $0.count(), count: $0.count(), lastAt: $0.time()) }
     value.isStopped = bool()
     value.controlGeneration = uint64()

@@ -30,12 +30,15 @@ import WarrenProto
     site.refuses("may not run on node n2 (node.id!=n2), node n3 has a version") { try site.enable() }
   }
 
-  @Test(arguments: ["host's network", "NET_ADMIN", "/srv/logs", "global service"])
+  @Test(arguments: ["host's network", "NET_ADMIN", "privileged", "/srv/logs", "global service"])
   func automaticFailoverAndAnIncompatibleServiceConflictWhicheverIsAddedFirst(reason: String) throws {
     func spoil(_ spec: inout ServiceSpec) {
       switch reason {
       case "host's network": spec.task.network = .host
       case "NET_ADMIN": spec.task.container.capAdd = ["cap_net_admin"]
+      case "privileged":
+        spec.task.container.options.preStart = [LifecycleHook(command: ["true"])]
+        spec.task.container.options.preStart[0].isPrivileged = true
       case "global service": spec.mode = .global
       default: spec.task.container.mounts.append(Mount(kind: .bind, source: reason, target: "/logs"))
       }

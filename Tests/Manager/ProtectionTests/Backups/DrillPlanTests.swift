@@ -52,6 +52,9 @@ import Testing
 
   @Test mutating func aRestoreDrillSkipsServicesThatCannotBeIsolated() throws {
     site.run("root") { $0.task.container.options.isPrivileged = true }
+    var step = LifecycleHook(command: ["true"])
+    step.isPrivileged = true
+    site.run("step") { $0.task.container.options.preStart = [step] }
     site.run("host") { $0.task.network = .host }
     site.run("vpn") { $0.task.container.capAdd = ["NET_ADMIN"] }
     site.run("client") { $0.task.networkOf = "shop_vpn" }
@@ -61,7 +64,7 @@ import Testing
     site.run("above", ["/srv:/srv:ro"])
     let plan = try plan()
     #expect(plan.services.map(\.original.spec.name) == ["shop_db", "shop_writer"])
-    #expect(plan.skipped.count == 7)
+    #expect(plan.skipped.count == 8)
   }
 
   @Test mutating func aRestoreDrillMountsANestedPathFromTheBackupOfItsParentDirectory() throws {

@@ -35,7 +35,7 @@ struct DockerRunFlagTests {
   /// Keys that are arguments of `docker run`, that it has no flag for, or whose flag is for Windows.
   private static let keysWithoutFlag: Set = [
     "image", "command", "attach", "build", "configs", "depends_on", "deploy", "develop", "post_start", "pre_stop",
-    "profiles", "pull_refresh_after", "scale", "secrets", "cpu_count", "cpu_percent", "isolation",
+    "profiles", "pull_refresh_after", "scale", "secrets", "cpu_count", "cpu_percent", "isolation", "pre_start",
   ]
   /// Keys whose flags have no effect, name an empty file, or need the cluster's containers.
   private static let keysOutsideSpec: Set = [

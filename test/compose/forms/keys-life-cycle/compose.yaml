@@ -2,6 +2,7 @@ x-hook: &hook {command: notify "a b", user: root, privileged: true, working_dir:
 services:
   compose:
     image: box:1
+    pre_start: [*hook, {image: "other:1"}]
     post_start: [*hook, {command: [after]}]
     pre_stop: [*hook]
     healthcheck: {interval: 2s, timeout: 3s, retries: 4, start_period: 5s, start_interval: 1s}

@@ -1,0 +1,64 @@
+// The steps of `pre_start` are migrations that belong to one service. Each is a run of that service, so it has the
+// service's data, lease and secrets.
+//
+// 1. The service's first start and each update mark the revision as unprepared. A rollback does not.
+// 2. When the planner would create a task of that revision, it starts the next step instead. With stop-first order the
+//    old task has stopped by then, as in Compose.
+// 3. The mark is removed when the last step has completed. So no restart, scaling or failover runs a step again.
+// 4. A failed step blocks the revision until a deploy or a start removes the steps' runs. They then begin anew.
+extension ClusterService {
+  package var awaitsSteps: Bool { unpreparedRevisions.contains(revision) }
+
+  package mutating func requireSteps() {
+    if !spec.task.container.options.preStart.isEmpty { unpreparedRevisions.insert(revision) }
+  }
+
+  /// The run of the furthest step that has begun; nil if none has, or if the current revision is prepared.
+  package func currentStep(among runs: some Sequence<ClusterTask>) -> ClusterTask? {
+    guard awaitsSteps else { return nil }
+    return runs.filter { $0.isStep && $0.revision == revision && $0.desiredState != .remove }
+      .max { $0.run?.step ?? 0 < $1.run?.step ?? 0 }
+  }
+}
+
+extension ClusterTask {
+  package var isStep: Bool { run?.step ?? 0 > 0 }
+
+  /// Why the task, a step of `pre_start`, has failed. Nil if it has completed, or still may.
+  package var stepFailure: String? {
+    guard let run, status.state != .complete, status.state.isTerminal || !isMeantToRun else { return nil }
+    return "pre_start[\(run.step - 1)] failed: \(status.message.isEmpty ? "it was stopped" : status.message)"
+  }
+
+  /// Turns a run of the service's template into a step. As in Compose, the step has the service's variables, mounts and
+  /// networks, but not its user, entrypoint, privileges or limits.
+  mutating func become(_ step: LifecycleHook) {
+    if !step.image.isEmpty {
+      spec.container.image = step.image
+      imageDigest = ""
+      // A service that Warren has built has the policy `never`, which is not meant for other images.
+      if spec.container.options.pullPolicy == .never { spec.container.options.pullPolicy = .missing }
+    }
+    spec.limits = Resources()
+    spec.reservations = Resources()
+    spec.container.entrypoint = nil
+    spec.container.args = step.command
+    spec.container.user = step.user
+    spec.container.workingDirectory = step.workingDirectory
+    spec.container.env += step.env
+    spec.container.readOnly = false
+    spec.container.capAdd = []
+    spec.container.capDrop = []
+    spec.container.options.unsetEnv.removeAll(where: step.env.map(\.keyAndValue.key).contains)
+    spec.container.options.memorySwapBytes = 0
+    spec.container.options.isPrivileged = step.isPrivileged
+    spec.container.options.postStart = []
+    spec.container.options.preStop = []
+  }
+}
+
+extension ContainerSpec {
+  /// The images that steps of `pre_start` run in place of the service's.
+  package var stepImages: [String] { options.preStart.map(\.image).filter { !$0.isEmpty } }
+  package var hasPrivilegedStep: Bool { options.preStart.contains(where: \.isPrivileged) }
+}
