@@ -130,7 +130,7 @@ measure_wal() {
   from=$(node_of db) to=$(volume data .standbyStatus.nodeId)
   # The period ends when the next copy freezes the database.
   copies=$(count_events copy.frozen)
-  while [ "$(count_events copy.frozen)" = "$copies" ] && [ "$(log_mib "$to")" -lt 2040 ]; do sleep 1; done
+  while [ "$(count_events copy.frozen)" = "$copies" ]; do sleep 0.5; done
   echo "power cut with $(log_mib "$to") MiB of log"
   began=$(now_ms)
   fleet_power_off "$from"

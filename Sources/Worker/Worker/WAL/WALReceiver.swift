@@ -10,8 +10,8 @@ struct WALReceiver: Sendable {
   private static let markInterval = Duration.milliseconds(400)
   private static let reportInterval = Duration.seconds(1)
   private static let saveInterval = Duration.seconds(10)
-  /// How much log may wait for its replay, which a failover waits for.
-  private static let longestLog: Int64 = 2 << 30
+  /// How much log may wait for its replay, which a failover waits for. Two cores replay this much in about ten seconds.
+  private static let longestLog: Int64 = 1280 << 20
   static let longestLag = Duration.seconds(30)
 
   let plan: StandbyPlan
