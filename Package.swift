@@ -147,6 +147,7 @@ let package = Package(
   targets: [
     // In the order of ARCHITECTURE.md. TargetDependencyTests checks which group may import which.
     library("Model/ClusterModel"),
+    library("Model/DockerObjects", ["ClusterModel", .crypto], small),
     library("Model/OCI", ["ClusterModel"]),
     library("Model/Orchestration", ["ClusterModel"]),
 
@@ -290,7 +291,7 @@ let package = Package(
     library(
       "Worker/DockerAPI",
       [
-        "CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .crypto, .httpTypes, .hummingbird,
+        "CLinux", "ClusterModel", "DockerObjects", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird,
         .logging, .nioCore,
       ], small),
     .target(name: "CLogDriver", dependencies: ["CLogWriter"], path: "Sources/Worker/CLogDriver"),
@@ -379,8 +380,8 @@ let package = Package(
     library(
       "Client/DockerCommands",
       [
-        "ClientKit", "ClusterModel", "CommandKit", "Deploying", "FileCopy", "Manifests", "OCI", "ProgramSupport",
-        "Takeover", "WarrenAPI", "WarrenProto",
+        "ClientKit", "ClusterModel", "CommandKit", "Deploying", "DockerObjects", "FileCopy", "Manifests", "OCI",
+        "ProgramSupport", "Takeover", "WarrenAPI", "WarrenProto",
         .argumentParser, .grpc, .lifecycle, .protobuf,
       ],
       small),
@@ -539,7 +540,7 @@ let package = Package(
         "ImageArchives", "Machines", "Manifests", "ManifestTestKit", "OCI", "ProgramSupport", "RegistryHosts",
         "Takeover", "WarrenAPI", "WarrenProto", .argumentParser, .nioConcurrency, .nioCore, .protobuf,
       ]),
-    tests("Worker/DockerAPITests", ["DockerAPI", "ClusterModel"]),
+    tests("Worker/DockerAPITests", ["DockerAPI", "DockerObjects", "ClusterModel"]),
     tests("Worker/ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),
     tests(
       "Model/OrchestrationTests",

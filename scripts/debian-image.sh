@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# debian-image.sh postgres|postgres17|redis|nginx|prometheus|app OUT.tar: makes the image NAME:debian from
+# debian-image.sh postgres|postgres17|redis|nginx|prometheus|rsyslog|app OUT.tar: makes the image NAME:debian from
 # the packages of this machine's Debian mirror, without a registry. Each behaves like the official image as far as the
 # demo and the tests need. postgres-conda-VERSION has conda-forge's server instead. Needs root and mmdebstrap.
 set -euo pipefail
@@ -7,6 +7,7 @@ kind=$1 out=$2
 suite=bookworm major=15 conda=''
 case $kind in
   postgres17) kind=postgres suite=trixie major=17 ;;
+  rsyslog) suite=trixie ;;
   postgres-conda-*) conda=${kind##*-} kind=postgres major=${conda%%.*} ;;
 esac
 root=$(mktemp -d)
@@ -92,6 +93,10 @@ END
     install -d -o 999 -g 999 "$root/prometheus"
     config='"Entrypoint":["prometheus"],"User":"prometheus","Volumes":{"/prometheus":{}},
       "Cmd":["--config.file=/etc/prometheus/prometheus.yml","--storage.tsdb.path=/prometheus"]'
+    ;;
+  rsyslog)
+    extract rsyslog-docker
+    config='"Env":["PATH=/usr/sbin:/usr/bin"]'
     ;;
   app)
     extract busybox,postgresql-client-15,redis-tools

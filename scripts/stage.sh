@@ -17,7 +17,7 @@ for shell in bash:bash-completion/completions/warren "zsh:zsh/$zsh/_warren" fish
 done
 "$source_root/scripts/manual.py" "$runnable" | install -D -m 0644 /dev/stdin "$tree/share/man/man1/warren.1"
 install -D -m 0644 "$source_root/packaging/warren.sysusers" "$tree/lib/sysusers.d/warren.conf"
-for example in app runner traefik; do
+for example in app collector runner traefik; do
   install -D -m 0644 -t "$tree/share/warren/examples/$example" "$source_root/examples/$example/compose.yaml"
 done
 replica=examples/postgres-replica

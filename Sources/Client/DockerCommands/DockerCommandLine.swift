@@ -1,4 +1,4 @@
-import ArgumentParser
+package import ArgumentParser
 import ClientKit
 import ClusterModel
 import CommandKit
@@ -24,9 +24,11 @@ package enum DockerCommandLine {
     "push": "nodes copy built images from each other; for a registry, use your builder",
     "export": "use 'warren docker cp CONTAINER:/ -'", "events": "use 'warren events -f'",
     "pause": "use 'warren docker stop', which keeps the container's files", "unpause": "use 'warren docker start'",
-    "update": "use 'warren service update'", "swarm": "use 'warren cluster'", "stack": "use 'warren stack'",
-    "service": "use 'warren service'", "node": "use 'warren node'", "secret": "use 'warren secret'",
-    "config": "use 'warren config'",
+    "update": "use 'warren service update'",
+    "swarm": "use 'warren cluster init' and 'warren node add'", "service create": "use 'warren service create'",
+    "node promote": "use 'warren node promote'", "node demote": "use 'warren node demote'",
+    "node rm": "use 'warren node remove'", "node remove": "use 'warren node remove'",
+    "context": "use 'warren context'",
   ]
 
   /// Docker's alternative spellings of `run` options. In other commands `-h` asks for help.
@@ -34,15 +36,9 @@ package enum DockerCommandLine {
     "-h": "--hostname", "--net": "--network", "--net-alias": "--network-alias", "--dns-opt": "--dns-option",
   ]
 
-  /// Returns the arguments, with the matching subcommand prepended if Warren was run as `docker` or `docker-compose`.
-  package static func arguments(of commandLine: [String]) -> [String] {
-    let links = ["docker": ["docker"], "docker-compose": ["docker", "compose"]]
-    let program = commandLine.first?.split(separator: "/").last.map(String.init) ?? ""
-    return links[program, default: []] + commandLine.dropFirst()
-  }
-
   /// Rewrites a `docker` or `compose` command line for ArgumentParser. See `ComposeCommandLine.normalized`.
-  package static func normalized(_ arguments: [String]) throws -> [String] {
+  /// - Parameter root: Warren's command tree, whose commands do the work of some of Swarm's.
+  package static func normalized(_ arguments: [String], root: any ParsableCommand.Type) throws -> [String] {
     guard arguments.first == "docker" else { return try ComposeCommandLine.normalized(arguments) }
     if ProcessInfo.processInfo.environment[LocalProgram.callerVariable] != nil {
       throw WarrenError(
@@ -55,6 +51,7 @@ package enum DockerCommandLine {
     }
     if words == ["-v"] || words == ["--version"] { return ["docker", "version", "--one-line"] }
     if words.first == "compose" { return try compose(Array(words)) }
+    if let alias = SwarmAlias(words) { return try alias.arguments(for: words.dropFirst(2), root: root) }
     var command: any ParsableCommand.Type = DockerGroup.self
     var path = ["docker"]
     while !command.configuration.subcommands.isEmpty, let word = words.popFirst() {
@@ -62,7 +59,7 @@ package enum DockerCommandLine {
       guard let child = command.subcommand(named: word) else {
         let group = "warren \(path.joined(separator: " "))"
         let name = String(word.prefix { $0 != "=" }).clipped(toBytes: 24).quoted
-        let advice = alternatives[word] ?? "see '\(group) --help'"
+        let advice = alternatives[(path.dropFirst() + [word]).joined(separator: " ")] ?? "see '\(group) --help'"
         throw WarrenError(.invalidArgument, "'\(group)' does not support \(name); \(advice)")
       }
       command = child

@@ -5,11 +5,13 @@ import CommandKit
 import DockerCommands
 import Glibc
 import NodeCommands
+import ProgramSupport
 
 /// The entry point: parses and runs a command, and turns an error into one line and an exit status.
 package enum WarrenMain {
   package static func run(_ commandLine: [String]) async -> Never {
-    let arguments = DockerCommandLine.arguments(of: commandLine)
+    let link = DockerLink(commandLine, dockerHost: Environment.process["DOCKER_HOST"])
+    let arguments = link.arguments
     // Use `_exit`, because `exit` lets libraries such as swift-subprocess wait for their threads. No output is
     // buffered, so none is lost. Ignore SIGPIPE so that a closed pipe does not abort the command; see `Terminal.write`.
     signal(SIGPIPE, SIG_IGN)
@@ -18,7 +20,10 @@ package enum WarrenMain {
       _exit(Terminal.exitCode(after: 0))
     }
     let asksForHelp = arguments.contains { ["help", "-h", "--help"].contains($0) }
-    _exit(await ParseScope.$showsTitles.withValue(asksForHelp) { await execute(arguments) })
+    let status = await ClusterTarget.$dockerHost.withValue(link.remoteHost) {
+      await ParseScope.$showsTitles.withValue(asksForHelp) { await execute(arguments) }
+    }
+    _exit(status)
   }
 
   /// - Returns: the exit status.
@@ -44,7 +49,7 @@ package enum WarrenMain {
   }
 
   static func parse(_ typed: [String]) async throws -> any ParsableCommand {
-    let arguments = try DockerCommandLine.normalized(typed)
+    let arguments = try DockerCommandLine.normalized(typed, root: WarrenCommand.self)
     if let command = await parseNamedCommand(arguments) { return command }
     if let error = UnknownVerb.error(in: arguments, root: WarrenCommand.self) { throw error }
     return try await WarrenCommand.asyncParseAsRoot(arguments)

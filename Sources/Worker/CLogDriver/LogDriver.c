@@ -1,4 +1,4 @@
-// The process that writes a container's output to its log files, and to journald if it is given journal fields.
+// The process that writes a container's output to its log files, and sends it on to journald or a GELF receiver.
 //
 // containerd's shim starts one for each container, as `warren warren-log-driver SETTINGS` (see LogDriver.swift). The
 // container's stdout is descriptor 3 and its stderr descriptor 4, and closing descriptor 5 signals that the driver is
@@ -21,6 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "GelfSender.h"
 #include "JournalSender.h"
 #include "ReleaseMemory.h"
 
@@ -42,6 +43,8 @@ struct settings {
   char *directory;
   /// NULL if the output does not go to journald.
   const char *journal_fields;
+  /// NULL if the output does not go to a GELF receiver.
+  struct gelf *gelf;
 };
 
 struct source {
@@ -54,6 +57,7 @@ struct driver {
   struct source sources[2];
   struct log_file file;
   struct journal journal;
+  struct gelf *gelf;
   /// The records of one round of reading.
   struct log_buffer records;
   bool holds_burst_memory;
@@ -68,11 +72,28 @@ static bool parse_limit(const char **text, int64_t *limit) {
   return *limit > 0 && *end == ',';
 }
 
-/// Parses `BYTES,FILES,DIRECTORY`, which may be followed by a line for each journal field.
+/// Parses the lines `HOST`, `PORT` and `FIELDS`. Returns NULL if one is missing.
+static struct gelf *parse_gelf(const char *text) {
+  struct gelf *gelf = calloc(1, sizeof *gelf);
+  char *rest = strdup(text);
+  if (!gelf || !rest) return NULL;
+  gelf->host = strsep(&rest, "\n");
+  gelf->port = strsep(&rest, "\n");
+  gelf->fields = rest;
+  return rest && rest[0] == '{' ? gelf : NULL;
+}
+
+/// Parses `BYTES,FILES,DIRECTORY`. A line for each journal field may follow, or the line `gelf` and its settings.
 static bool parse_settings(const char *text, struct settings *settings) {
   if (!parse_limit(&text, &settings->most_bytes) || !parse_limit(&text, &settings->most_files)) return false;
   const char *end = strchrnul(text, '\n');
-  settings->journal_fields = *end ? end + 1 : NULL;
+  const char *gelf = "\ngelf\n";
+  if (strncmp(end, gelf, strlen(gelf)) == 0) {
+    settings->gelf = parse_gelf(end + strlen(gelf));
+    if (!settings->gelf) return false;
+  } else if (*end) {
+    settings->journal_fields = end + 1;
+  }
   settings->directory = strndup(text, (size_t)(end - text));
   return settings->directory && settings->directory[0] == '/';
 }
@@ -95,6 +116,7 @@ static void read_source(struct source *source, struct log_time time, struct log_
 static void write_records(struct driver *driver) {
   struct log_buffer *records = &driver->records;
   log_file_append(&driver->file, records->bytes, records->count);
+  if (driver->gelf) gelf_send(driver->gelf, records->bytes, records->count);
   if (driver->journal.fields) {
     journal_append(&driver->journal, records->bytes, records->count);
     if (driver->journal.queued_bytes > BURST_SIZE) driver->holds_burst_memory = true;
@@ -148,6 +170,7 @@ static int run(const struct settings *settings) {
     .sources = {{.pipe = STDOUT_PIPE}, {.pipe = STDERR_PIPE, .stream.is_stderr = true}},
     .file = log_file_open(settings->directory, settings->most_bytes, settings->most_files),
     .journal = {.fields = settings->journal_fields, .descriptor = -1},
+    .gelf = settings->gelf,
   };
   for (int pipe = STDOUT_PIPE; pipe <= STDERR_PIPE; pipe++) {
     // A container's process that has dropped its privileges may reopen the pipe as /dev/stdout.
@@ -155,7 +178,12 @@ static int run(const struct settings *settings) {
     fcntl(pipe, F_SETPIPE_SZ, PIPE_SIZE);
   }
   close(READY_PIPE);
-  release_unused_memory();
+  if (driver.gelf) {
+    // The memory stays, because a lookup may load other libraries (nsswitch.conf(5)).
+    gelf_start(driver.gelf);
+  } else {
+    release_unused_memory();
+  }
   copy_output(&driver);
   log_file_close(&driver.file);
   journal_drain(&driver.journal);
@@ -166,6 +194,6 @@ static int run(const struct settings *settings) {
 /// this one has the first priority, so the Swift runtime never starts in a driver.
 __attribute__((constructor(101))) static void run_if_requested(int count, char **arguments) {
   if (count < 2 || strcmp(arguments[1], "warren-log-driver") != 0) return;
-  struct settings settings;
+  struct settings settings = {0};
   _exit(count == 3 && parse_settings(arguments[2], &settings) ? run(&settings) : 2);
 }

@@ -1,4 +1,5 @@
 package import ClusterModel
+import DockerObjects
 import Foundation
 
 /// The read-only part of the Docker Engine API: https://docs.docker.com/reference/api/engine/version/v1.44/
@@ -49,11 +50,7 @@ package struct DockerRoutes: Sendable {
       .json(try filters.apply(to: documents).map { $0.body() })
     }
     func one(_ noun: String, among documents: [DockerDocument]) -> Answer {
-      let matches = [
-        documents.filter { $0.id == parts[1] }, documents.filter { $0.name == parts[1] },
-        documents.filter { $0.id.hasPrefix(parts[1]) },
-      ]
-      return matches.first { $0.count == 1 }.map { .json($0[0].body()) }
+      documents.find(parts[1]).map { .json($0.body()) }
         ?? .failure(status: 404, message: "no such \(noun): \(parts[1].prefix(200))")
     }
     switch (parts.first, parts.count) {
@@ -130,21 +127,16 @@ package struct DockerRoutes: Sendable {
 
   private func info(_ documents: DockerDocuments) -> [String: Any] {
     let catalog = documents.catalog
-    let (nodes, own) = (catalog.nodes, catalog.node(node))
+    let own = catalog.node(node)
     let running = catalog.tasks.count(where: documents.isListed)
     let all = documents.isForMonitor ? documents.containerTasks.count : running
-    let swarm: [String: Any] = [
-      "NodeID": node.rawValue, "NodeAddr": own?.apiAddress ?? "", "LocalNodeState": "active", "ControlAvailable": true,
-      "Nodes": nodes.count,
-      "Managers": nodes.count { $0.isManager }, "Cluster": ["ID": cluster.rawValue],
-    ]
     return [
       "ID": cluster.rawValue, "Name": own?.description.hostname ?? node.rawValue, "ServerVersion": version,
       "OperatingSystem": "Warren",
       "OSType": "linux", "Architecture": own?.description.architecture ?? "", "Containers": all,
       "ContainersRunning": running, "ContainersPaused": 0, "ContainersStopped": all - running,
       "NCPU": (own?.description.resources.nanoCPUs ?? 0) / 1_000_000_000,
-      "MemTotal": own?.description.resources.memoryBytes ?? 0, "Swarm": swarm,
+      "MemTotal": own?.description.resources.memoryBytes ?? 0, "Swarm": documents.swarm(on: node, in: cluster),
     ]
   }
 }

@@ -1,4 +1,5 @@
 package import ClusterModel
+import DockerObjects
 import Foundation
 import HTTPServing
 import HTTPTypes

@@ -1,4 +1,5 @@
 import ClusterModel
+import DockerObjects
 
 /// `GET /containers/{id}/logs`: https://docs.docker.com/reference/api/engine/version/v1.44/#tag/Container
 struct LogRequest: Sendable {
@@ -36,12 +37,5 @@ struct LogRequest: Sendable {
     let nanoseconds = Int32(((match.2 ?? "") + "000000000").prefix(9)) ?? 0
     // Clamp the seconds, because a later time would overflow 64 bits of nanoseconds.
     return seconds > 0 ? Timestamp(seconds: min(seconds, 9_000_000_000), nanoseconds: nanoseconds) : nil
-  }
-}
-
-extension Timestamp {
-  /// The time with exactly nine fractional digits, because clients strip a fixed-length timestamp from each line.
-  var rfc3339Nano: String {
-    "\(rfc3339.dropLast()).\("\(1_000_000_000 + nanosecondsSinceEpoch % 1_000_000_000)".dropFirst())Z"
   }
 }

@@ -1,4 +1,5 @@
 import ClusterModel
+import DockerObjects
 import Foundation
 
 /// `GET /containers/{id}/stats`: https://docs.docker.com/reference/api/engine/version/v1.44/#tag/Container

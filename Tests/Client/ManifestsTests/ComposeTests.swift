@@ -202,6 +202,7 @@ import Testing
 
   @Test(arguments: [
     "runtime: runsc", "cpuset: 0-1", "mac_address: 02:00:00:00:00:01", "logging: {driver: gelf}",
+    "logging: {driver: loki}", "logging: {driver: gelf, options: {gelf-address: 'tcp://a:1'}}",
     "security_opt: ['seccomp:profile.json']",
     "pid: service:db", "ports: ['80:80/sctp']", "ports: ['1-20000:1-20000/udp']", "platform: wasi/wasm",
     "networks: {default: {ipv4_address: 10.0.0.5}}",

@@ -3,6 +3,7 @@ import Foundation
 import Testing
 
 @testable import DockerAPI
+@testable import DockerObjects
 
 /// What Traefik, Prometheus and the Docker CLI rely on.
 @Suite struct DockerRoutesTests {
@@ -135,6 +136,35 @@ import Testing
       (after.events(since: before) + before.events(since: after)).map {
         $0.body()["Action"] as? String
       } == ["die", "start", "health_status: healthy"])
+  }
+
+  @Test func `A replaced task is no container`() {
+    var old = task
+    old.id = "t0"
+    old.desiredState = .shutdown
+    old.status.state = .shutdown
+    let documents = documents(Catalog(Array(catalog.records.values) + [.init(old)]))
+    #expect(documents.containers(showsAll: true).map(\.id) == ["t1"] && documents.tasks.count == 2)
+  }
+
+  @Test mutating func `A shared or absent network is described as Docker does`() {
+    var owner = task
+    owner.id = "t0"
+    owner.serviceName = "shop_vpn"
+    task.spec.network = .none
+    #expect(value("/containers/json", "0.NetworkSettings.Networks.none.IPAddress") == "")
+    task.spec.networkOf = "shop_vpn"
+    let body = answer("/containers/t1/json", in: Catalog(Array(catalog.records.values) + [.init(owner)])).body
+    #expect(((body as? [String: Any])?["HostConfig"] as? [String: Any])?["NetworkMode"] as? String == "container:t0")
+    #expect(value("/containers/json", "0.NetworkSettings.Networks.none") == nil)
+  }
+
+  @Test mutating func `An ended container keeps the time of its start`() {
+    task.status = TaskStatus(state: .failed, since: .epoch + .seconds(61))
+    task.status.startedAt = .epoch + .seconds(1)
+    task.status.lastExit = ExitStatus(code: 1, reason: "", at: .epoch + .seconds(60))
+    #expect(value("/containers/t1/json", "State.StartedAt") == "1970-01-01T00:00:01.000000000Z")
+    #expect(value("/containers/t1/json", "State.FinishedAt") == "1970-01-01T00:01:00.000000000Z")
   }
 
   @Test mutating func `A label change produces one event and shows on running containers`() {

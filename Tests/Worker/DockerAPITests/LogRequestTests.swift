@@ -1,4 +1,5 @@
 import ClusterModel
+import DockerObjects
 import Testing
 
 @testable import DockerAPI

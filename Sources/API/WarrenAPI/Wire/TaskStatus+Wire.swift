@@ -24,6 +24,7 @@ extension TaskStatus {
     isPostStartDone = wire.postStartDone
     postStartFailure = wire.postStartFailure
     warnings = wire.warnings
+    if wire.hasStartedAt { startedAt = Timestamp(wire: wire.startedAt) }
     if wire.hasMemoryKills { memoryKills = MemoryKills(wire: wire.memoryKills) }
     isStopped = wire.stopped
     controlGeneration = wire.controlGeneration
@@ -54,6 +55,7 @@ extension TaskStatus {
       $0.postStartDone = isPostStartDone
       $0.postStartFailure = postStartFailure
       $0.warnings = warnings
+      if let startedAt { $0.startedAt = startedAt.wire }
       if let memoryKills { $0.memoryKills = memoryKills.wire }
       $0.stopped = isStopped
       $0.controlGeneration = controlGeneration

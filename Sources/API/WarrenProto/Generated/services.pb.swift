@@ -282,6 +282,18 @@ package nonisolated struct Warren_V1_Service: @unchecked Sendable {
     set {_uniqueStorage()._spareImageNodeID = newValue}
   }
 
+  /// The revisions whose pre_start steps have yet to complete. Needs feature level 15.
+  package var unpreparedRevisions: [UInt64] {
+    get {_storage._unpreparedRevisions}
+    set {_uniqueStorage()._unpreparedRevisions = newValue}
+  }
+
+  /// Compose's labels for the directory and the files that it was deployed from. Its containers show them.
+  package var projectLabels: Dictionary<String,String> {
+    get {_storage._projectLabels}
+    set {_uniqueStorage()._projectLabels = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1176,7 +1188,7 @@ nonisolated extension Warren_V1_RolloutState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Service"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0\u{3}image_check\0\u{1}state\0\u{3}spare_image_node_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0\u{3}image_check\0\u{1}state\0\u{3}spare_image_node_id\0\u{3}unprepared_revisions\0\u{3}project_labels\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1201,6 +1213,8 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
     var _imageCheck: Warren_V1_ImageCheck? = nil
     var _state: Warren_V1_ServiceState? = nil
     var _spareImageNodeID: String = String()
+    var _unpreparedRevisions: [UInt64] = []
+    var _projectLabels: Dictionary<String,String> = [:]
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1233,6 +1247,8 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       _imageCheck = source._imageCheck
       _state = source._state
       _spareImageNodeID = source._spareImageNodeID
+      _unpreparedRevisions = source._unpreparedRevisions
+      _projectLabels = source._projectLabels
     }
   }
 
@@ -1273,6 +1289,8 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._imageCheck) }()
         case 21: try { try decoder.decodeSingularMessageField(value: &_storage._state) }()
         case 22: try { try decoder.decodeSingularStringField(value: &_storage._spareImageNodeID) }()
+        case 23: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._unpreparedRevisions) }()
+        case 24: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._projectLabels) }()
         default: break
         }
       }
@@ -1351,6 +1369,12 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._spareImageNodeID.isEmpty {
         try visitor.visitSingularStringField(value: _storage._spareImageNodeID, fieldNumber: 22)
       }
+      if !_storage._unpreparedRevisions.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._unpreparedRevisions, fieldNumber: 23)
+      }
+      if !_storage._projectLabels.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._projectLabels, fieldNumber: 24)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1382,6 +1406,8 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._imageCheck != rhs_storage._imageCheck {return false}
         if _storage._state != rhs_storage._state {return false}
         if _storage._spareImageNodeID != rhs_storage._spareImageNodeID {return false}
+        if _storage._unpreparedRevisions != rhs_storage._unpreparedRevisions {return false}
+        if _storage._projectLabels != rhs_storage._projectLabels {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -567,6 +567,12 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
     set {_uniqueStorage()._disposable = newValue}
   }
 
+  /// Those of starts_after without which it starts if they fail. Managers below feature level 15 ignore this.
+  package var startsAfterOptional: [String] {
+    get {_storage._startsAfterOptional}
+    set {_uniqueStorage()._startsAfterOptional = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Mode: Equatable, Sendable {
@@ -1403,13 +1409,13 @@ package nonisolated struct Warren_V1_ContainerOptions: @unchecked Sendable {
     set {_uniqueStorage()._livePaths = newValue}
   }
 
-  /// "local", or "journald" (needs feature level 11); empty = the node's default
+  /// "local", "journald" (needs feature level 11) or "gelf" (15); empty = the node's default
   package var logDriver: String {
     get {_storage._logDriver}
     set {_uniqueStorage()._logDriver = newValue}
   }
 
-  /// the journal's SYSLOG_IDENTIFIER; empty = the service's name
+  /// the journal's SYSLOG_IDENTIFIER, or GELF's _tag; empty = the default
   package var logTag: String {
     get {_storage._logTag}
     set {_uniqueStorage()._logTag = newValue}
@@ -1419,6 +1425,24 @@ package nonisolated struct Warren_V1_ContainerOptions: @unchecked Sendable {
   package var dockerLogs: Bool {
     get {_storage._dockerLogs}
     set {_uniqueStorage()._dockerLogs = newValue}
+  }
+
+  /// For the log driver "gelf".
+  package var logAddress: String {
+    get {_storage._logAddress}
+    set {_uniqueStorage()._logAddress = newValue}
+  }
+
+  /// the keys of the container's labels that each message has
+  package var logLabels: [String] {
+    get {_storage._logLabels}
+    set {_uniqueStorage()._logLabels = newValue}
+  }
+
+  /// Containers that run in turn before a new revision gets its first task. Needs feature level 15.
+  package var preStart: [Warren_V1_LifecycleHook] {
+    get {_storage._preStart}
+    set {_uniqueStorage()._preStart = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1451,7 +1475,7 @@ package nonisolated struct Warren_V1_LivePath: Sendable {
   package init() {}
 }
 
-/// A command that runs in a container after its start or before its stop signal.
+/// A command that runs in a container after its start or before its stop signal, or a step of pre_start.
 package nonisolated struct Warren_V1_LifecycleHook: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1467,6 +1491,9 @@ package nonisolated struct Warren_V1_LifecycleHook: Sendable {
   package var env: [String] = []
 
   package var privileged: Bool = false
+
+  /// only for pre_start; empty = the service's
+  package var image: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1816,7 +1843,7 @@ nonisolated extension Warren_V1_JobSchedule: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{3}image_updates\0\u{3}no_copy\0\u{3}restarts_with\0\u{1}disposable\0\u{2}K\u{1}standbys\0\u{3}default_standby\0\u{3}no_standby\0\u{2}&https\0\u{1}http\0\u{1}grpc\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{3}image_updates\0\u{3}no_copy\0\u{3}restarts_with\0\u{1}disposable\0\u{3}starts_after_optional\0\u{2}J\u{1}standbys\0\u{3}default_standby\0\u{3}no_standby\0\u{2}&https\0\u{1}http\0\u{1}grpc\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1840,6 +1867,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
     var _noCopy: [String] = []
     var _restartsWith: [String] = []
     var _disposable: Bool = false
+    var _startsAfterOptional: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1871,6 +1899,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       _noCopy = source._noCopy
       _restartsWith = source._restartsWith
       _disposable = source._disposable
+      _startsAfterOptional = source._startsAfterOptional
     }
   }
 
@@ -1929,6 +1958,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         case 23: try { try decoder.decodeRepeatedStringField(value: &_storage._noCopy) }()
         case 24: try { try decoder.decodeRepeatedStringField(value: &_storage._restartsWith) }()
         case 25: try { try decoder.decodeSingularBoolField(value: &_storage._disposable) }()
+        case 26: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterOptional) }()
         case 100: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: &_storage._standbys) }()
         case 101: try { try decoder.decodeSingularMessageField(value: &_storage._defaultStandby) }()
         case 102: try { try decoder.decodeRepeatedStringField(value: &_storage._noStandby) }()
@@ -2000,6 +2030,9 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       if _storage._disposable != false {
         try visitor.visitSingularBoolField(value: _storage._disposable, fieldNumber: 25)
       }
+      if !_storage._startsAfterOptional.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._startsAfterOptional, fieldNumber: 26)
+      }
       if !_storage._standbys.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: _storage._standbys, fieldNumber: 100)
       }
@@ -2048,6 +2081,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._noCopy != rhs_storage._noCopy {return false}
         if _storage._restartsWith != rhs_storage._restartsWith {return false}
         if _storage._disposable != rhs_storage._disposable {return false}
+        if _storage._startsAfterOptional != rhs_storage._startsAfterOptional {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -3070,7 +3104,7 @@ nonisolated extension Warren_V1_ContainerSpec: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ContainerOptions"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}privileged\0\u{1}sysctls\0\u{3}extra_hosts\0\u{1}dns\0\u{3}dns_search\0\u{3}dns_options\0\u{1}groups\0\u{3}shm_bytes\0\u{1}tty\0\u{3}stdin_open\0\u{3}host_pid\0\u{3}host_ipc\0\u{3}security_options\0\u{3}device_cgroup_rules\0\u{3}pull_policy\0\u{3}log_max_bytes\0\u{3}log_max_files\0\u{3}docker_api_paths\0\u{3}exposed_ports\0\u{3}keep_files\0\u{3}unset_env\0\u{3}cpu_shares\0\u{3}memory_swap_bytes\0\u{3}oom_score_adjust\0\u{3}post_start\0\u{3}pre_stop\0\u{3}live_paths\0\u{3}log_driver\0\u{3}log_tag\0\u{3}docker_logs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}privileged\0\u{1}sysctls\0\u{3}extra_hosts\0\u{1}dns\0\u{3}dns_search\0\u{3}dns_options\0\u{1}groups\0\u{3}shm_bytes\0\u{1}tty\0\u{3}stdin_open\0\u{3}host_pid\0\u{3}host_ipc\0\u{3}security_options\0\u{3}device_cgroup_rules\0\u{3}pull_policy\0\u{3}log_max_bytes\0\u{3}log_max_files\0\u{3}docker_api_paths\0\u{3}exposed_ports\0\u{3}keep_files\0\u{3}unset_env\0\u{3}cpu_shares\0\u{3}memory_swap_bytes\0\u{3}oom_score_adjust\0\u{3}post_start\0\u{3}pre_stop\0\u{3}live_paths\0\u{3}log_driver\0\u{3}log_tag\0\u{3}docker_logs\0\u{3}log_address\0\u{3}pre_start\0\u{3}log_labels\0")
 
   fileprivate class _StorageClass {
     var _privileged: Bool = false
@@ -3103,6 +3137,9 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
     var _logDriver: String = String()
     var _logTag: String = String()
     var _dockerLogs: Bool = false
+    var _logAddress: String = String()
+    var _logLabels: [String] = []
+    var _preStart: [Warren_V1_LifecycleHook] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3143,6 +3180,9 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
       _logDriver = source._logDriver
       _logTag = source._logTag
       _dockerLogs = source._dockerLogs
+      _logAddress = source._logAddress
+      _logLabels = source._logLabels
+      _preStart = source._preStart
     }
   }
 
@@ -3191,6 +3231,9 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
         case 28: try { try decoder.decodeSingularStringField(value: &_storage._logDriver) }()
         case 29: try { try decoder.decodeSingularStringField(value: &_storage._logTag) }()
         case 30: try { try decoder.decodeSingularBoolField(value: &_storage._dockerLogs) }()
+        case 31: try { try decoder.decodeSingularStringField(value: &_storage._logAddress) }()
+        case 32: try { try decoder.decodeRepeatedMessageField(value: &_storage._preStart) }()
+        case 33: try { try decoder.decodeRepeatedStringField(value: &_storage._logLabels) }()
         default: break
         }
       }
@@ -3289,6 +3332,15 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
       if _storage._dockerLogs != false {
         try visitor.visitSingularBoolField(value: _storage._dockerLogs, fieldNumber: 30)
       }
+      if !_storage._logAddress.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._logAddress, fieldNumber: 31)
+      }
+      if !_storage._preStart.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._preStart, fieldNumber: 32)
+      }
+      if !_storage._logLabels.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._logLabels, fieldNumber: 33)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3328,6 +3380,9 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
         if _storage._logDriver != rhs_storage._logDriver {return false}
         if _storage._logTag != rhs_storage._logTag {return false}
         if _storage._dockerLogs != rhs_storage._dockerLogs {return false}
+        if _storage._logAddress != rhs_storage._logAddress {return false}
+        if _storage._logLabels != rhs_storage._logLabels {return false}
+        if _storage._preStart != rhs_storage._preStart {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -3389,7 +3444,7 @@ nonisolated extension Warren_V1_LivePath: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_LifecycleHook: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LifecycleHook"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}user\0\u{3}working_directory\0\u{1}env\0\u{1}privileged\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}user\0\u{3}working_directory\0\u{1}env\0\u{1}privileged\0\u{1}image\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3402,6 +3457,7 @@ nonisolated extension Warren_V1_LifecycleHook: SwiftProtobuf.Message, SwiftProto
       case 3: try { try decoder.decodeSingularStringField(value: &self.workingDirectory) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.env) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.privileged) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.image) }()
       default: break
       }
     }
@@ -3423,6 +3479,9 @@ nonisolated extension Warren_V1_LifecycleHook: SwiftProtobuf.Message, SwiftProto
     if self.privileged != false {
       try visitor.visitSingularBoolField(value: self.privileged, fieldNumber: 5)
     }
+    if !self.image.isEmpty {
+      try visitor.visitSingularStringField(value: self.image, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3432,6 +3491,7 @@ nonisolated extension Warren_V1_LifecycleHook: SwiftProtobuf.Message, SwiftProto
     if lhs.workingDirectory != rhs.workingDirectory {return false}
     if lhs.env != rhs.env {return false}
     if lhs.privileged != rhs.privileged {return false}
+    if lhs.image != rhs.image {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

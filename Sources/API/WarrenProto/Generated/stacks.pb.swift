@@ -912,6 +912,9 @@ package nonisolated struct Warren_V1_DeployWatch: Sendable {
   /// The monitor time of the last new tasks is not waited for; a rollout still observes it. A leader before 0.6.0 waits.
   package var skipMonitor: Bool = false
 
+  /// names of services whose failure ends the wait for them, and is only noted
+  package var optional: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1112,9 +1115,21 @@ package nonisolated struct Warren_V1_EndRunRequest: Sendable {
 
   package var remove: Bool = false
 
+  /// The grace, kill and signal of a stop that was asked for, as by `docker stop`. Needs feature level 15.
+  package var control: Warren_V1_ServiceControl {
+    get {_control ?? Warren_V1_ServiceControl()}
+    set {_control = newValue}
+  }
+  /// Returns true if `control` has been explicitly set.
+  package var hasControl: Bool {self._control != nil}
+  /// Clears the value of `control`. Subsequent reads from it will return its default value.
+  package mutating func clearControl() {self._control = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _control: Warren_V1_ServiceControl? = nil
 }
 
 package nonisolated struct Warren_V1_EndRunResponse: Sendable {
@@ -2724,7 +2739,7 @@ nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeployWatch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}rollouts\0\u{1}jobs\0\u{3}way_back\0\u{1}lenient\0\u{3}only_replicas\0\u{3}skip_monitor\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}rollouts\0\u{1}jobs\0\u{3}way_back\0\u{1}lenient\0\u{3}only_replicas\0\u{3}skip_monitor\0\u{1}optional\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2738,6 +2753,7 @@ nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobu
       case 4: try { try decoder.decodeSingularBoolField(value: &self.lenient) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.onlyReplicas) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.skipMonitor) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.optional) }()
       default: break
       }
     }
@@ -2762,6 +2778,9 @@ nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobu
     if self.skipMonitor != false {
       try visitor.visitSingularBoolField(value: self.skipMonitor, fieldNumber: 6)
     }
+    if !self.optional.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.optional, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2772,6 +2791,7 @@ nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobu
     if lhs.lenient != rhs.lenient {return false}
     if lhs.onlyReplicas != rhs.onlyReplicas {return false}
     if lhs.skipMonitor != rhs.skipMonitor {return false}
+    if lhs.optional != rhs.optional {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3115,7 +3135,7 @@ nonisolated extension Warren_V1_StartRunResponse: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_EndRunRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EndRunRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}remove\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}remove\0\u{1}control\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3125,24 +3145,33 @@ nonisolated extension Warren_V1_EndRunRequest: SwiftProtobuf.Message, SwiftProto
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.task) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.remove) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._control) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.task.isEmpty {
       try visitor.visitSingularStringField(value: self.task, fieldNumber: 1)
     }
     if self.remove != false {
       try visitor.visitSingularBoolField(value: self.remove, fieldNumber: 2)
     }
+    try { if let v = self._control {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_EndRunRequest, rhs: Warren_V1_EndRunRequest) -> Bool {
     if lhs.task != rhs.task {return false}
     if lhs.remove != rhs.remove {return false}
+    if lhs._control != rhs._control {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -346,6 +346,9 @@ package nonisolated struct Warren_V1_TaskRun: Sendable {
   /// of `docker run`: its service has no replicas, and lends it its names and addresses
   package var onlyContainer: Bool = false
 
+  /// with `job`: the step of pre_start, from 1; 0 for a scheduled job
+  package var step: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -802,6 +805,16 @@ package nonisolated struct Warren_V1_TaskStatus: @unchecked Sendable {
   /// Clears the value of `memoryKills`. Subsequent reads from it will return its default value.
   package mutating func clearMemoryKills() {_uniqueStorage()._memoryKills = nil}
 
+  /// of its latest container
+  package var startedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._startedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._startedAt = newValue}
+  }
+  /// Returns true if `startedAt` has been explicitly set.
+  package var hasStartedAt: Bool {_storage._startedAt != nil}
+  /// Clears the value of `startedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearStartedAt() {_uniqueStorage()._startedAt = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -935,6 +948,9 @@ package nonisolated struct Warren_V1_ServiceLogsRequest: Sendable {
 
   /// The ids of the service's tasks whose logs need not be read. Older managers ignore it.
   package var skippedTasks: [String] = []
+
+  /// By task id: in place of `since`, for a reader that resumes. Older managers ignore it.
+  package var taskSince: Dictionary<String,SwiftProtobuf.Google_Protobuf_Timestamp> = [:]
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1921,7 +1937,7 @@ nonisolated extension Warren_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_TaskRun: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskRun"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}scheduled_at\0\u{1}attached\0\u{1}remove\0\u{1}timeout\0\u{3}preferred_node_id\0\u{3}only_container\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}scheduled_at\0\u{1}attached\0\u{1}remove\0\u{1}timeout\0\u{3}preferred_node_id\0\u{3}only_container\0\u{1}step\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1936,6 +1952,7 @@ nonisolated extension Warren_V1_TaskRun: SwiftProtobuf.Message, SwiftProtobuf._M
       case 5: try { try decoder.decodeSingularMessageField(value: &self._timeout) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.preferredNodeID) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.onlyContainer) }()
+      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
       default: break
       }
     }
@@ -1967,6 +1984,9 @@ nonisolated extension Warren_V1_TaskRun: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.onlyContainer != false {
       try visitor.visitSingularBoolField(value: self.onlyContainer, fieldNumber: 7)
     }
+    if self.step != 0 {
+      try visitor.visitSingularUInt32Field(value: self.step, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1978,6 +1998,7 @@ nonisolated extension Warren_V1_TaskRun: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._timeout != rhs._timeout {return false}
     if lhs.preferredNodeID != rhs.preferredNodeID {return false}
     if lhs.onlyContainer != rhs.onlyContainer {return false}
+    if lhs.step != rhs.step {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2345,7 +2366,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}state\0\u{1}message\0\u{1}since\0\u{3}container_id\0\u{1}pid\0\u{1}address\0\u{3}last_exit\0\u{3}next_attempt_at\0\u{1}health\0\u{3}image_check\0\u{1}standby\0\u{3}image_digest\0\u{3}mounted_volumes\0\u{3}anonymous_volumes\0\u{3}exposed_ports\0\u{3}next_image\0\u{3}post_start_done\0\u{3}post_start_failure\0\u{1}warnings\0\u{1}stopped\0\u{3}control_generation\0\u{3}loaded_digest\0\u{3}memory_kills\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}state\0\u{1}message\0\u{1}since\0\u{3}container_id\0\u{1}pid\0\u{1}address\0\u{3}last_exit\0\u{3}next_attempt_at\0\u{1}health\0\u{3}image_check\0\u{1}standby\0\u{3}image_digest\0\u{3}mounted_volumes\0\u{3}anonymous_volumes\0\u{3}exposed_ports\0\u{3}next_image\0\u{3}post_start_done\0\u{3}post_start_failure\0\u{1}warnings\0\u{1}stopped\0\u{3}control_generation\0\u{3}loaded_digest\0\u{3}memory_kills\0\u{3}started_at\0")
 
   fileprivate class _StorageClass {
     var _attempt: UInt32 = 0
@@ -2372,6 +2393,7 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
     var _controlGeneration: UInt64 = 0
     var _loadedDigest: String = String()
     var _memoryKills: Warren_V1_MemoryKills? = nil
+    var _startedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2406,6 +2428,7 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
       _controlGeneration = source._controlGeneration
       _loadedDigest = source._loadedDigest
       _memoryKills = source._memoryKills
+      _startedAt = source._startedAt
     }
   }
 
@@ -2448,6 +2471,7 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
         case 22: try { try decoder.decodeSingularUInt64Field(value: &_storage._controlGeneration) }()
         case 23: try { try decoder.decodeSingularStringField(value: &_storage._loadedDigest) }()
         case 24: try { try decoder.decodeSingularMessageField(value: &_storage._memoryKills) }()
+        case 25: try { try decoder.decodeSingularMessageField(value: &_storage._startedAt) }()
         default: break
         }
       }
@@ -2532,6 +2556,9 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
       try { if let v = _storage._memoryKills {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
       } }()
+      try { if let v = _storage._startedAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 25)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2565,6 +2592,7 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._controlGeneration != rhs_storage._controlGeneration {return false}
         if _storage._loadedDigest != rhs_storage._loadedDigest {return false}
         if _storage._memoryKills != rhs_storage._memoryKills {return false}
+        if _storage._startedAt != rhs_storage._startedAt {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2719,7 +2747,7 @@ nonisolated extension Warren_V1_ExitStatus: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceLogsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}task\0\u{1}follow\0\u{1}tail\0\u{1}since\0\u{1}until\0\u{3}accepts_batches\0\u{3}skipped_tasks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}task\0\u{1}follow\0\u{1}tail\0\u{1}since\0\u{1}until\0\u{3}accepts_batches\0\u{3}skipped_tasks\0\u{3}task_since\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2735,6 +2763,7 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
       case 6: try { try decoder.decodeSingularMessageField(value: &self._until) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.acceptsBatches) }()
       case 8: try { try decoder.decodeRepeatedStringField(value: &self.skippedTasks) }()
+      case 9: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.Google_Protobuf_Timestamp>.self, value: &self.taskSince) }()
       default: break
       }
     }
@@ -2769,6 +2798,9 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
     if !self.skippedTasks.isEmpty {
       try visitor.visitRepeatedStringField(value: self.skippedTasks, fieldNumber: 8)
     }
+    if !self.taskSince.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.Google_Protobuf_Timestamp>.self, value: self.taskSince, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2781,6 +2813,7 @@ nonisolated extension Warren_V1_ServiceLogsRequest: SwiftProtobuf.Message, Swift
     if lhs._until != rhs._until {return false}
     if lhs.acceptsBatches != rhs.acceptsBatches {return false}
     if lhs.skippedTasks != rhs.skippedTasks {return false}
+    if lhs.taskSince != rhs.taskSince {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

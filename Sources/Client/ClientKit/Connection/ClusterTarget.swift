@@ -18,8 +18,11 @@ package enum ClusterTarget: Sendable {
   /// The `--context` given to `warren docker`. Its subcommands accept only Docker's options, so they get the context
   /// through this task-local value.
   @TaskLocal package static var dockerContext: String?
+  /// The `-H` or `DOCKER_HOST` of the `docker` link, if it names another machine.
+  @TaskLocal package static var dockerHost: String?
 
   /// Chooses the cluster. Options take precedence over the environment, and the environment over the current context.
+  /// Docker's own settings come last.
   /// - Returns: the target, and the name of the context that it came from, if any.
   package static func find(
     socket: String? = nil, manager: String? = nil, context: String?
@@ -33,7 +36,15 @@ package enum ClusterTarget: Sendable {
     if let socket = environment["WARREN_SOCKET"] { return (.sockets([socket]), nil) }
     if let manager = environment["WARREN_MANAGER"] { return (try await target(at: manager, named), nil) }
     if let chosen = named ?? (try? ContextDirectory())?.current { return (try await target(of: chosen), chosen) }
-    return (.sockets([DaemonSocket.defaultPath]), nil)
+    guard let dockerHost else { return (.sockets([DaemonSocket.defaultPath]), nil) }
+    guard dockerHost.hasPrefix(SSHDestination.scheme) else {
+      // The error does not quote the address, which may hold a password.
+      throw WarrenError(
+        .invalidArgument,
+        "DOCKER_HOST or -H names a daemon that Warren cannot reach; nothing was changed; "
+          + "use ssh://USER@HOST or WARREN_CONTEXT, or unset it for this machine")
+    }
+    return (.ssh(SSHContext(ssh: [try SSHDestination(dockerHost).url])), nil)
   }
 
   private static func target(of context: String) async throws -> ClusterTarget {

@@ -3,6 +3,7 @@ import ClientKit
 import ClusterModel
 import CommandKit
 import Deploying
+import DockerObjects
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
@@ -38,11 +39,7 @@ struct Inspection {
           missing.append(name)
         }
       }
-      if let format, format != "json" {
-        Terminal.write(try RecordFormat.render(records, template: format))
-      } else {
-        Terminal.line(PrettyJSON.format(SafeText.escaped(try Output.array(records))))
-      }
+      try RecordFormat.print(inspected: records, format: format)
       if missing.isEmpty { return }
       let kind = kinds.count == 1 ? kinds[0].rawValue : "object"
       throw WarrenError(.notFound, "No such \(kind): \(missing.joined(separator: ", "))")
@@ -71,10 +68,9 @@ struct Inspection {
       ?? ""
   }
 
-  private func describe(_ found: ProjectContainer) -> Value {
+  private func describe(_ found: ProjectContainer) throws -> Value {
     let task = found.task
     let container = task.spec.container
-    let restart = [RestartPolicy.Condition.any: "unless-stopped", .onFailure: "on-failure"][task.spec.restart.condition]
     let image = images.images.first { $0.digest == task.status.imageDigest } ?? images.newestCopy(of: container.image)
     let effective = container.filled(from: (try? ContainerSpec(wire: image?.defaults ?? .init())) ?? .init(image: ""))
     var config = Self.config(of: effective)
@@ -83,16 +79,14 @@ struct Inspection {
     config["Hostname"] = Value(task.nodeID.map(task.hostname) ?? "")
     config["Tty"] = Value(container.options.hasTTY)
     let command = (effective.entrypoint ?? []) + effective.args
-    let host: [String: Value] = [
-      "RestartPolicy": Value(texts: ["Name": restart ?? "no"]), "Privileged": Value(container.options.isPrivileged),
-    ]
     return Value(fields: [
       "Id": Value(task.id.rawValue), "Name": Value("/\(found.name)"),
       "Created": Value(task.meta.createdAt.wire.rfc3339),
       "Path": Value(command.first ?? ""), "Args": Value(texts: Array(command.dropFirst())),
-      "Image": Value(task.status.imageDigest), "RestartCount": Value(task.status.attempt), "State": state(of: found),
+      "Image": Value(task.status.imageDigest), "RestartCount": Value(task.status.attempt),
+      "State": try state(of: found),
       "Config": Value(fields: config), "Mounts": Value(list: mounts(of: task)), "NetworkSettings": network(of: found),
-      "HostConfig": Value(fields: host), "Node": Value(task.nodeID?.rawValue ?? ""),
+      "HostConfig": hostConfig(of: found), "Node": Value(task.nodeID?.rawValue ?? ""),
     ])
   }
 
@@ -109,19 +103,54 @@ struct Inspection {
     ]
   }
 
-  private func state(of container: ProjectContainer) -> Value {
-    let isAway = index.isAway(container)
-    var state: [String: Value] = [
-      "Status": Value(isAway ? "unknown" : container.state.rawValue),
-      "Running": Value(!isAway && [.running, .restarting].contains(container.state)),
-      "Restarting": Value(container.state == .restarting), "Paused": false, "Pid": Value(container.task.status.pid),
-      "ExitCode": Value(container.exitCode),
-      "OOMKilled": Value(container.state != .running && container.task.status.lastExit?.cause == .outOfMemory),
-    ]
-    state["FinishedAt"] = Value(Timestamp.dockerNever)
-    state[container.state == .exited ? "FinishedAt" : "StartedAt"] = Value(container.task.status.since.wire.rfc3339)
-    if !container.health.isEmpty, !isAway { state["Health"] = Value(texts: ["Status": container.health]) }
-    return Value(fields: state)
+  private func state(of container: ProjectContainer) throws -> Value {
+    var state = ContainerState(container.task).document
+    state["Pid"] = container.task.status.pid
+    if index.isAway(container) {
+      state["Status"] = "unknown"
+      state["Running"] = false
+      state["Health"] = nil
+    }
+    return Value(structValue: try .init(document: state))
+  }
+
+  private func hostConfig(of found: ProjectContainer) -> Value {
+    let spec = found.task.spec
+    let container = spec.container
+    let restart = [RestartPolicy.Condition.any: "unless-stopped", .onFailure: "on-failure"][spec.restart.condition]
+    let binds = container.mounts.filter { $0.kind != .tmpfs && !$0.source.isEmpty }
+    return Value(fields: [
+      "RestartPolicy": Value(fields: [
+        "Name": Value(restart ?? "no"), "MaximumRetryCount": Value(spec.restart.maxAttempts),
+      ]),
+      "Privileged": Value(container.options.isPrivileged), "ReadonlyRootfs": Value(container.readOnly),
+      "NetworkMode": Value(networkMode(of: found.task)), "PortBindings": Self.bindings(of: spec.ports, anyAddress: ""),
+      "Binds": Value(texts: binds.map { "\($0.source):\($0.target):\($0.readOnly ? "ro" : "rw")" }),
+      "Memory": Value(spec.limits.memoryBytes), "NanoCpus": Value(spec.limits.nanoCPUs),
+      "CapAdd": Value(texts: container.capAdd), "CapDrop": Value(texts: container.capDrop),
+      "Dns": Value(texts: container.options.dns), "PidMode": Value(container.options.sharesHostPID ? "host" : ""),
+      "AutoRemove": Value(found.labels[ServiceSpec.autoRemoveLabel] != nil),
+    ])
+  }
+
+  private func networkMode(of task: ClusterTask) -> String {
+    if task.spec.network == .host { return "host" }
+    if let name = task.spec.memberships.first?.name { return name == ClusterNetwork.default.name ? "bridge" : name }
+    let owner = index.containers.first {
+      $0.task.serviceName == task.spec.networkOf && $0.task.nodeID == task.nodeID && $0.task.run == nil
+    }
+    return owner.map { "container:\($0.task.id)" } ?? "none"
+  }
+
+  private static func bindings(of ports: [PublishedPort], anyAddress: String) -> Value {
+    let byTarget = Dictionary(grouping: ports) { "\($0.containerPort)/\($0.transport)" }
+    return Value(
+      fields: byTarget.mapValues { ports in
+        Value(
+          list: ports.map {
+            Value(texts: ["HostIp": $0.hostIP.isEmpty ? anyAddress : $0.hostIP, "HostPort": "\($0.hostPort)"])
+          })
+      })
   }
 
   private func mounts(of task: ClusterTask) -> [Value] {
@@ -146,16 +175,11 @@ struct Inspection {
       let fixed = address.isEmpty ? nil : network.address.map { "\($0)" }
       return (network.name, Value(texts: ["IPAddress": fixed ?? address]))
     }
-    let ports = Dictionary(grouping: container.ports) { "\($0.containerPort)/\($0.transport)" }.mapValues { ports in
-      Value(
-        list: ports.map {
-          Value(texts: ["HostIp": $0.hostIP.isEmpty ? "0.0.0.0" : $0.hostIP, "HostPort": "\($0.hostPort)"])
-        })
-    }
     // As in Docker, the address outside `Networks` is that in the default network.
     let isInDefault = networks.contains { $0.0 == ClusterNetwork.default.name }
     return Value(fields: [
-      "Networks": Value(fields: Dictionary(networks) { $1 }), "Ports": Value(fields: ports),
+      "Networks": Value(fields: Dictionary(networks) { $1 }),
+      "Ports": Self.bindings(of: container.ports, anyAddress: "0.0.0.0"),
       "IPAddress": Value(isInDefault ? address : ""),
     ])
   }
@@ -189,8 +213,19 @@ struct Inspection {
   }
 
   private func describe(_ network: Warren_V1_Network) -> Value {
-    Value(fields: [
+    let members = index.containers.filter { container in
+      container.state == .running && container.task.spec.network != .host
+        && container.task.spec.memberships.contains { $0.name == network.name.lowercased() }
+    }
+    let containers = members.map { member in
+      let address = member.task.address.map { "\($0)/32" } ?? ""
+      return (member.task.id.rawValue, Value(texts: ["Name": member.name, "IPv4Address": address]))
+    }
+    let subnets = network.range.isEmpty ? [] : [Value(texts: ["Subnet": network.range])]
+    return Value(fields: [
       "Name": Value(network.name), "Id": Value(network.id), "Driver": "bridge", "Scope": "local",
+      "IPAM": Value(fields: ["Driver": "default", "Config": Value(list: subnets)]),
+      "Containers": Value(fields: Dictionary(containers) { $1 }),
       "Internal": Value(network.internal), "Labels": Value(texts: network.composeLabels),
     ])
   }

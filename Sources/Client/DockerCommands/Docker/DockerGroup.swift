@@ -16,6 +16,14 @@ package struct DockerGroup: AsyncParsableCommand {
       DockerLogout.self, DockerContainerGroup.self, DockerImageGroup.self,
       DockerBuilderGroup.self,
       DockerVolumeGroup.self, DockerNetworkGroup.self, DockerSystemGroup.self, DockerInfo.self, DockerVersion.self,
+    ],
+    groupedSubcommands: [
+      CommandGroup(
+        name: "Swarm",
+        subcommands: [
+          SwarmStackGroup.self, SwarmServiceGroup.self, SwarmNodeGroup.self, SwarmSecretGroup<SwarmSecrets>.self,
+          SwarmSecretGroup<SwarmConfigs>.self,
+        ])
     ])
 
   package init() {}

@@ -26,8 +26,13 @@ struct DockerInfo: AsyncParsableCommand {
         ("MemTotal", "Total Memory", .init(machine.resources.memoryBytes)), ("Name", "Name", .init(machine.hostname)),
         ("DockerRootDir", "Docker Root Dir", .init(machine.dataDirectory)),
       ]
-      let record = Google_Protobuf_Struct(fields: Dictionary(rows.map { ($0.field, $0.value) }) { $1 })
-      let text = (["Server:"] + rows.map { " \($0.title): {{.\($0.field)}}" }).joined(separator: "\n")
+      var record = Google_Protobuf_Struct(fields: Dictionary(rows.map { ($0.field, $0.value) }) { $1 })
+      // Ask the leader only if the output may show its answer.
+      if format?.contains(/Swarm|json$|\.\s*-?\}\}/) == true {
+        record["Swarm"] = .init(structValue: try await SwarmCluster(index.client, index.options).info())
+      }
+      let lines = rows.map { " \($0.title): {{.\($0.field)}}" }
+      let text = (["Server:"] + lines + [" Swarm: active"]).joined(separator: "\n")
       Terminal.write(try RecordFormat.render([record], template: format == "json" ? "{{json .}}" : format ?? text))
     }
   }

@@ -92,9 +92,9 @@ struct DockerNetworkLs: AsyncParsableCommand {
     let networks = try await options.withClient { try await $0.allNetworks(options.callOptions) }
     let rows = networks.sorted(on: \.name).map { network in
       ListOptions.Row(
-        record: .init(texts: [
-          "ID": network.id, "Name": network.name, "Driver": "bridge", "Scope": "local",
-          "Internal": "\(network.internal)", "Labels": network.composeLabels.labelText,
+        record: .init(fields: [
+          "ID": .init(network.id), "Name": .init(network.name), "Driver": "bridge", "Scope": "local",
+          "Internal": .init("\(network.internal)"), "Labels": .init(texts: network.composeLabels),
         ]),
         attributes: [
           "name": [network.name], "id": [network.id], "label": network.composeLabels.labelAttributes,

@@ -46,10 +46,17 @@ struct DockerPs: AsyncParsableCommand {
     return Dictionary(grouping: reports.flatMap(\.items).map(DiskItem.init(wire:)), by: \.id)
   }
 
+  /// The task's id is part of the name only for a filter that names the task. Otherwise `name=db` would also select a
+  /// container whose random id has these letters.
+  private func swarmNames(of task: ClusterTask) -> [String] {
+    guard task.isOfSwarmService else { return [] }
+    return [list.filter.contains { $0.contains(task.displayName) } ? task.swarmName : "\(task.displayName)."]
+  }
+
   private func row(_ container: ProjectContainer, isAway: Bool) -> ListOptions.Row {
     let task = container.task
     let attributes = [
-      "name": [container.name, "/\(container.name)"], "id": [task.id.rawValue],
+      "name": ([container.name] + swarmNames(of: task)).flatMap { [$0, "/\($0)"] }, "id": [task.id.rawValue],
       "label": container.labels.labelAttributes, "status": isAway ? [] : [container.state.rawValue],
       "exited": container.state == .exited ? ["\(container.exitCode)"] : [],
       "health": isAway ? [] : [container.health.isEmpty ? "none" : container.health],

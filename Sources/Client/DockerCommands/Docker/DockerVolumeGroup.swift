@@ -62,9 +62,9 @@ extension ListOptions {
   func print(volumes: [Warren_V1_Volume], in index: ContainerIndex) throws {
     let rows = volumes.sorted(on: \.name).map { volume in
       Row(
-        record: .init(texts: [
-          "Name": volume.name, "Driver": "local", "Scope": "local", "Labels": volume.composeLabels.labelText,
-          "Mountpoint": Inspection(index: index).mountpoint(of: volume),
+        record: .init(fields: [
+          "Name": .init(volume.name), "Driver": "local", "Scope": "local", "Labels": .init(texts: volume.composeLabels),
+          "Mountpoint": .init(Inspection(index: index).mountpoint(of: volume)),
         ]),
         attributes: [
           "name": [volume.name], "label": volume.composeLabels.labelAttributes, "driver": ["local"],

@@ -48,24 +48,18 @@ struct DockerHealthOptions: ParsableArguments {
 struct DockerLogOptions: ParsableArguments {
   enum Driver: String, Choice {
     case jsonFile = "json-file"
-    case local, journald
+    case local, journald, gelf
   }
 
-  @Option(help: "journald also sends the output to the journal.") var logDriver: Driver?
-  @Option(help: ArgumentHelp("max-size, max-file, or journald's tag (repeatable).", valueName: "key=value"))
+  @Option(help: "journald and gelf also send the output on.") var logDriver: Driver?
+  @Option(help: ArgumentHelp("max-size, max-file, tag, gelf-address or labels (repeatable).", valueName: "key=value"))
   var logOpt: [String] = []
 
   func apply(to options: inout ContainerOptions) throws {
-    options.logDriver = logDriver.map { $0 == .journald ? .journald : .local }
+    options.logDriver = logDriver.map { ContainerOptions.LogDriver(rawValue: $0.rawValue) ?? .local }
     for (key, value) in logOpt.map(\.keyAndValue) {
-      switch key {
-      case "max-size": options.logMaxBytes = value == "-1" ? 0 : try ByteSize.parse(value)
-      case "max-file":
-        guard let count = Int(value), count > 0 else { throw ValueError("max-file=\(value) is not a number of files") }
-        options.logMaxFiles = count
-      case "tag" where logDriver == .journald: options.logTag = value
-      default: Terminal.warn("--log-opt \(key) has no effect: only max-size, max-file and journald's tag have")
-      }
+      let hasEffect = try LogOption.apply(key, value, to: &options)
+      if !hasEffect { Terminal.warn("--log-opt \(key) \(LogOption.noEffect)") }
     }
   }
 }

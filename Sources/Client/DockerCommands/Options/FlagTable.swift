@@ -48,6 +48,9 @@ struct FlagTable {
   /// Makes `spelling` stand for the option `name`, replacing any earlier meaning.
   mutating func add(_ spelling: String, for name: String) { entries[spelling] = entries[name] }
 
+  /// Accepts a flag that the command does not declare.
+  mutating func add(flag: String) { entries[flag] = Entry(name: flag, takesValue: false) }
+
   /// Returns the options under their long names, followed by `--` and the arguments.
   /// - Parameter endsAtArgument: whether everything after the first argument is a container's command.
   func normalized(_ words: ArraySlice<String>, endsAtArgument: Bool) throws(WarrenError) -> [String] {

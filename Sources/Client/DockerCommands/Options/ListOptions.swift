@@ -32,10 +32,15 @@ struct ListOptions: ParsableArguments {
   }
 
   func print(_ rows: [Row], filters keys: [String], id: String = "ID", columns: [(key: String, value: String)]) throws {
+    try print(records: try select(rows, keys).map(\.record), id: id, columns: columns)
+  }
+
+  /// Prints records that have been filtered already.
+  func print(records: [Google_Protobuf_Struct], id: String = "ID", columns: [(key: String, value: String)]) throws {
     let table = "table " + columns.map { "{{.\($0.key)}}" }.joined(separator: "\t")
     let template = quiet ? "{{.\(id)}}" : ["table": table, "": table, "json": "{{json .}}"][format] ?? format
     let titles = Dictionary(columns.map { ($0.key, $0.value) }) { $1 }
-    Terminal.write(try RecordFormat.render(try select(rows, keys).map(\.record), template: template, titles: titles))
+    Terminal.write(try RecordFormat.render(records, template: template, titles: titles))
   }
 
   /// Applies the filters. As in Docker, all `label` filters must match, and at least one value of each other key.
@@ -72,5 +77,4 @@ struct ListOptions: ParsableArguments {
 extension [String: String] {
   /// The strings that a `label` filter can match: each key, and each `key=value`.
   var labelAttributes: [String] { flatMap { [$0.key, "\($0.key)=\($0.value)"] } }
-  var labelText: String { map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",") }
 }

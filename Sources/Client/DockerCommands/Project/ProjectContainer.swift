@@ -1,14 +1,14 @@
 import ClientKit
 import ClusterModel
 import CommandKit
+import DockerObjects
 import Manifests
 import SwiftProtobuf
 import WarrenAPI
 
 /// A task, presented as a Compose container.
 struct ProjectContainer: Sendable {
-  /// Docker's container states. No task is ever paused, removing or dead, but a filter may name those states.
-  enum State: String, Choice { case created, running, restarting, exited, paused, removing, dead }
+  typealias State = ContainerState.Status
 
   let task: ClusterTask
   let project: String
@@ -24,35 +24,20 @@ struct ProjectContainer: Sendable {
     let stated = project.entry(service)?.containerName ?? serviceLabels[ServiceSpec.containerNameLabel]
     name = task.composeName(project: project.name, stated: stated)
     labels = (project.name.isEmpty ? [:] : task.composeLabels(project: project.name))
+      .merging(task.isOfSwarmService ? task.swarmLabels : [:]) { $1 }
       .merging(task.spec.container.labels) { $1 }.merging(serviceLabels) { $1 }
   }
 
-  var state: State {
-    let status = task.status
-    if status.state == .running || status.state == .stopping { return .running }
-    if task.control.isOnlyCreated { return .created }
-    if status.state.isTerminal || status.isStopped { return .exited }
-    return hasExitedOnce ? .restarting : .created
-  }
+  var state: State { ContainerState(task).status }
 
   /// Whether the container will not run unless it is started.
   var isAtRest: Bool { state == .exited || task.control.isOnlyCreated }
 
   /// Whether the container has run and exited. False if its last recorded exit was a failure to start.
-  var hasExitedOnce: Bool { task.status.lastExit.map { $0.cause != .couldNotStart } ?? false }
-  var exitCode: Int32 { state == .running ? 0 : task.status.lastExit?.code ?? 0 }
+  var hasExitedOnce: Bool { ContainerState(task).lastExit != nil }
+  var exitCode: Int32 { ContainerState(task).exitCode }
   var ports: [PublishedPort] { state == .running ? task.spec.ports : [] }
-  var health: String { task.status.health.flatMap { state == .running ? "\($0.state)" : nil } ?? "" }
-
-  private var statusText: String {
-    let age = TimeText.age(of: task.status.since.wire)
-    switch state {
-    case .running: return "Up \(age)" + (health.isEmpty ? "" : " (\(health == "starting" ? "health: " : "")\(health))")
-    case .exited: return "Exited (\(exitCode)) \(age) ago"
-    case .restarting: return "Restarting (\(exitCode)) \(age) ago"
-    default: return "Created" + (task.status.message.isEmpty || isAtRest ? "" : ": \(task.status.message)")
-    }
-  }
+  var health: String { ContainerState(task).health.map { "\($0)" } ?? "" }
 
   /// Returns the fields that `ps --format` can use.
   func record(truncates: Bool, isNodeDown: Bool = false) -> Google_Protobuf_Struct {
@@ -60,22 +45,29 @@ struct ProjectContainer: Sendable {
     let node = task.nodeID?.rawValue ?? ""
     var command = ((container.entrypoint ?? []) + container.args).joined(separator: " ")
     if truncates, command.count > 20 { command = command.prefix(19) + "…" }
-    let labels = labels.map { "\($0.key)=\($0.value)" }.sorted()
     let portTexts = ports.map { "\($0.hostAddress)->\($0.containerPort)/\($0.transport)" }
     var record = Google_Protobuf_Struct(texts: [
       "ID": task.id.rawValue, "Name": name, "Names": name, "Project": project, "Service": service, "Node": node,
       "Image": container.image, "Command": "\"\(command)\"", "CreatedAt": task.meta.createdAt.wire.rfc3339,
-      "RunningFor": "\(TimeText.age(of: task.meta.createdAt.wire)) ago",
+      "RunningFor": "\((Timestamp.now - task.meta.createdAt).dockerText) ago",
       "State": isNodeDown ? "unknown" : state.rawValue, "Health": isNodeDown ? "" : health,
-      "Status": isNodeDown ? "Unknown: node \(node) is down" : statusText,
-      "Ports": portTexts.joined(separator: ", "), "Labels": labels.joined(separator: ","),
+      "Status": isNodeDown ? "Unknown: node \(node) is down" : ContainerState(task).text(now: .now),
+      "Ports": portTexts.joined(separator: ", "),
       "Networks": task.spec.networks.map(\.name).joined(separator: ","),
       "Mounts": container.mounts.map(\.source).filter { !$0.isEmpty }.joined(separator: ","),
     ])
+    record["Labels"] = .init(texts: labels)
     record["ExitCode"] = .init(numberValue: Double(exitCode))
     record["Publishers"] = .init(listValue: .init(values: ports.map { .init(structValue: $0.publisher) }))
     return record
   }
+}
+
+extension ContainerState.Status: Choice {}
+
+extension ClusterTask {
+  /// Whether the task's container also has the name and the labels that Swarm would give it.
+  var isOfSwarmService: Bool { run == nil && spec.container.labels[ServiceSpec.stackLabel] != nil }
 }
 
 extension PublishedPort {

@@ -3,51 +3,17 @@ import CommandKit
 import SwiftProtobuf
 
 extension GoTemplate {
-  func render(_ record: Google_Protobuf_Struct) throws -> String {
+  /// - Parameter labels: what `.Label` looks up; nil if the record has no such method.
+  func render(_ record: Google_Protobuf_Struct, labels: Google_Protobuf_Struct? = nil) throws -> String {
     let root = Operand(.init(structValue: record))
-    var renderer = Renderer(variables: [(".", root), ("$", root)])
+    var renderer = Renderer(variables: [(".", root), ("$", root)], labels: labels)
     return try renderer.render(nodes)
-  }
-
-  /// A value during rendering. Text from a record is users' text, and is printed without control characters. Text of
-  /// the template is printed as it is.
-  private struct Operand {
-    var value: Google_Protobuf_Value
-    var isOfTemplate = false
-
-    init(_ value: Google_Protobuf_Value) { self.value = value }
-
-    init(printed text: String) {
-      value = .init(text)
-      isOfTemplate = true
-    }
-
-    /// The elements of a list with their positions, or those of a map with their keys, in Go's order.
-    var elements: [(key: Operand, value: Operand)] {
-      value.listValue.values.enumerated().map { (Operand(.init($0.offset)), Operand($0.element)) }
-        + value.structValue.fields.sorted(on: \.key).map { (Operand(.init($0.key)), Operand($0.value)) }
-    }
-
-    var isTrue: Bool { value.boolValue || value.numberValue != 0 || !value.stringValue.isEmpty || !elements.isEmpty }
-
-    /// The value as Go prints it.
-    var text: String {
-      switch value.kind {
-      case .stringValue(let text): isOfTemplate ? text : TextTable.singleLine(text)
-      case .boolValue(let flag): "\(flag)"
-      case .numberValue(let number): Int64(exactly: number).map { "\($0)" } ?? "\(number)"
-      case .structValue: "map[\(elements.map { "\($0.key.text):\($0.value.textInMap)" }.joined(separator: " "))]"
-      case .listValue, .nullValue, nil: "[\(elements.map(\.value.text).joined(separator: " "))]"
-      }
-    }
-
-    /// Docker's sets, such as `ExposedPorts`, are maps of empty structs.
-    private var textInMap: String { value == .init(fields: [:]) ? "{}" : text }
   }
 
   private struct Renderer {
     /// The variables in the order of their declarations, so that the innermost one of a name comes last.
     var variables: [(name: String, value: Operand)]
+    let labels: Google_Protobuf_Struct?
 
     mutating func render(_ nodes: [Node]) throws -> String {
       var output = ""
@@ -67,6 +33,7 @@ extension GoTemplate {
       -> String
     {
       let subject = try evaluate(pipeline.expression)
+      if kind == .range, subject.scalarType != nil { throw error("range needs a list or a map") }
       let rounds = kind == .range ? subject.elements.map { [$0.key, $0.value] } : subject.isTrue ? [[subject]] : []
       let depth = variables.count
       defer { variables.removeSubrange(depth...) }
@@ -104,6 +71,8 @@ extension GoTemplate {
       case .field(let base, let name):
         let fields = try evaluate(base).value.structValue.fields
         if let value = fields[name] { return Operand(value) }
+        if name == "ID", let id = fields["Id"] { return Operand(id) }
+        if case .field(_, "Labels") = base, try evaluate(base).scalarType == nil { return .absent }
         // Docker's JSON omits `Health` without a check, but its templates can test for it.
         if name == "Health", fields["Running"] != nil { return Operand(nil) }
         let known =
@@ -117,62 +86,10 @@ extension GoTemplate {
           if last.isTrue == (name == "or") { break }
         }
         return last
-      case .call(let name, let arguments): return try Self.call(name, try arguments.map(evaluate))
-      }
-    }
-
-    private static func call(_ name: String, _ arguments: [Operand]) throws -> Operand {
-      let values = arguments.map(\.value)
-      let texts = arguments.map(\.text)
-      switch (name, arguments.count) {
-      case ("json", 1): return Operand(printed: try Output.json(values[0]))
-      case ("eq", 2...): return Operand(.init(values.dropFirst().contains(values[0])))
-      case ("ne", 2): return Operand(.init(values[0] != values[1]))
-      case ("gt", 2): return Operand(.init(values[0].numberValue > values[1].numberValue))
-      case ("lt", 2): return Operand(.init(values[0].numberValue < values[1].numberValue))
-      case ("not", 1): return Operand(.init(!arguments[0].isTrue))
-      case ("len", 1): return Operand(.init(arguments[0].elements.count + values[0].stringValue.utf8.count))
-      case ("index", 2...): return Operand(try values.dropFirst().reduce(values[0], element))
-      case ("lower", 1): return Operand(printed: texts[0].lowercased())
-      case ("upper", 1): return Operand(printed: texts[0].uppercased())
-      case ("join", 2): return Operand(printed: arguments[0].elements.map(\.value.text).joined(separator: texts[1]))
-      case ("split", 2):
-        let parts = values[0].stringValue.split(separator: values[1].stringValue, omittingEmptySubsequences: false)
-        return Operand(.init(texts: parts.map(String.init)))
-      case ("println", _): return Operand(printed: texts.joined(separator: " ") + "\n")
-      case ("printf", 1...): return Operand(printed: try format(texts[0], texts.dropFirst()))
-      case ("Label", 2):
-        let pairs = values[0].structValue["Labels"]?.stringValue.split(separator: ",").map { String($0).keyAndValue }
-        return Operand(.init(pairs?.first { $0.key == values[1].stringValue }?.value ?? ""))
-      default:
-        throw error(
-          "there is no function \(name.quoted) for \(counted(arguments.count, "argument")); use and, eq, gt, index, "
-            + "join, json, len, lower, lt, ne, not, or, printf, println, split or upper")
-      }
-    }
-
-    private static func element(of whole: Google_Protobuf_Value, at key: Google_Protobuf_Value) throws
-      -> Google_Protobuf_Value
-    {
-      if case .stringValue(let name) = key.kind { return whole.structValue[name] ?? "" }
-      let list = whole.listValue.values
-      guard let position = Int(exactly: key.numberValue), list.indices.contains(position) else {
-        throw error("index \(Operand(key).text) is outside a list of \(list.count)")
-      }
-      return list[position]
-    }
-
-    /// Formats the verbs `%s`, `%v` and `%d`, with a width and, for a string, a greatest length.
-    private static func format(_ format: String, _ arguments: ArraySlice<String>) throws -> String {
-      var arguments = arguments
-      return try format.replacing(/%(-?)(\d{0,3})(?:\.(\d+))?(.)/) { verb -> String in
-        if verb.4 == "%" { return "%" }
-        guard "svd".contains(verb.4), let argument = arguments.popFirst() else {
-          throw error("printf cannot fill \(String(verb.0).quoted); use %s, %v or %d, each with an argument")
-        }
-        let text = String(argument.prefix(verb.3.flatMap { Int($0) } ?? .max))
-        let padding = String(repeating: " ", count: max(0, (Int(verb.2) ?? 0) - text.count))
-        return verb.1.isEmpty ? padding + text : text + padding
+      case .call("Label", let arguments) where arguments.count == 1:
+        guard let labels else { throw error("there is no .Label here; use index with the labels") }
+        return Operand(labels[try evaluate(arguments[0]).value.stringValue] ?? "")
+      case .call(let name, let arguments): return try Functions.call(name, try arguments.map(evaluate))
       }
     }
   }

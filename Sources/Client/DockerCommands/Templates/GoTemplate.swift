@@ -33,6 +33,7 @@ struct GoTemplate {
   init(_ text: String) throws {
     var parser = Parser(text)
     nodes = try parser.nodes()
+    if parser.isUnclosed { throw Self.error("'{{' is not closed") }
     if !parser.pieces.isEmpty { throw Self.error("there is an {{end}} or {{else}} too many") }
   }
 
@@ -47,6 +48,7 @@ struct GoTemplate {
     }
 
     private(set) var pieces: ArraySlice<Piece> = []
+    private(set) var isUnclosed = false
     /// The rest of the action that is being read.
     private var words: ArraySlice<String> = []
 
@@ -60,6 +62,7 @@ struct GoTemplate {
         rest = rest[match.range.upperBound...]
       }
       pieces.append(.text(String(rest)))
+      isUnclosed = rest.contains("{{")
     }
 
     /// Reads nodes up to the next `else` or `end`, and leaves that.
@@ -108,7 +111,7 @@ struct GoTemplate {
       let arguments = Array(operands.dropFirst()) + [previous].compactMap(\.self)
       switch command {
       case .call(let name, let own) where own.isEmpty: command = .call(name, arguments)
-      case .field(let record, "Label") where !arguments.isEmpty: command = .call("Label", [record] + arguments)
+      case .field(_, "Label") where !arguments.isEmpty: command = .call("Label", arguments)
       default: if !arguments.isEmpty { throw error("only a function takes arguments") }
       }
       guard words.first == "|" else { return command }

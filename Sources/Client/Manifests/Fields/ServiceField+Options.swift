@@ -61,11 +61,13 @@ extension ServiceField {
 
   static let logs: [ServiceField] = [
     choice(
-      "log-driver", "journald also sends its output to the journal; local does not (default: as the node).",
-      ["default": ContainerOptions.LogDriver?.none, "local": .local, "journald": .journald]
+      "log-driver", "journald and gelf also send its output on; local does not (default: as the node).",
+      ["default": ContainerOptions.LogDriver?.none, "local": .local, "journald": .journald, "gelf": .gelf]
     ) { $0.task.container.options.logDriver = $1 },
     value(
-      "log-tag", "tag", "Its name in the journal (default: the service's).", \.task.container.options.logTag, { $0 }),
+      "log-tag", "tag", "Its tag in the journal or in GELF.", \.task.container.options.logTag, { $0 }),
+    value("log-address", "url", "For gelf: udp://HOST:PORT.", \.task.container.options.logAddress, { $0 }),
+    words("log-label", "key", "For gelf: a container label to send.", \.task.container.options.logLabels),
     value(
       "log-max-size", "size", "Size at which a task's log file is rotated.", \.task.container.options.logMaxBytes,
       ByteSize.parse),

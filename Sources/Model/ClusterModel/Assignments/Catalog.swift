@@ -97,7 +97,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
 
   package init(_ service: ClusterService) {
     var spec = ServiceSpec(name: service.spec.name, mode: service.spec.mode, task: Self.copy(service.spec.task))
-    spec.labels = service.spec.labels
+    spec.labels = service.projectLabels.merging(service.spec.labels) { $1 }
     var copy = ClusterService(id: service.id, spec: spec)
     (copy.meta.createdAt, copy.virtualIP, copy.deleting) = (service.meta.createdAt, service.virtualIP, service.deleting)
     self = .service(copy)
@@ -116,6 +116,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
     var state = task.status.state
     if state == .running { state = !task.isMeantToRun ? .stopping : task.status.isServing ? .running : .starting }
     copy.status = TaskStatus(state: state, attempt: task.status.attempt, since: task.status.since)
+    copy.status.startedAt = task.status.startedAt
     copy.status.exposedPorts = task.status.exposedPorts
     copy.status.imageDigest = task.status.imageDigest
     copy.status.isStopped = task.status.isStopped
@@ -123,6 +124,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
     copy.status.lastExit = task.status.lastExit.map {
       ExitStatus(code: $0.code, cause: $0.cause, reason: "", at: $0.at)
     }
+    if task.control.isOnlyCreated { copy.control = task.control }
     // A one-off task carries a slot number. Set `run` so that the task is not mistaken for the replica in that slot.
     if task.isOneOff { copy.run = TaskRun() }
     return copy
@@ -131,6 +133,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
   private static func copy(_ spec: TaskSpec) -> TaskSpec {
     var copy = TaskSpec(container: ContainerSpec(image: spec.container.image))
     (copy.ports, copy.network, copy.isRoundRobin) = (spec.ports, spec.network, spec.isRoundRobin)
+    copy.networkOf = spec.networkOf
     copy.limits.memoryBytes = spec.limits.memoryBytes
     copy.limits.nanoCPUs = spec.limits.nanoCPUs
     copy.networks = spec.networks.map { NetworkAttachment(name: $0.name) }

@@ -9,6 +9,17 @@ extension ClusterTask {
     ]
   }
 
+  /// The labels that Swarm gives a container.
+  package var swarmLabels: [String: String] {
+    [
+      "com.docker.swarm.service.id": serviceID.rawValue, "com.docker.swarm.service.name": serviceName,
+      "com.docker.swarm.task.id": id.rawValue, "com.docker.swarm.node.id": nodeID?.rawValue ?? "",
+    ]
+  }
+
+  /// The name that Swarm gives a task and its container.
+  package var swarmName: String { "\(displayName).\(id)" }
+
   /// The name that Compose or `docker run` would give this task's container.
   /// - Parameters:
   ///   - project: empty if the service is in no stack.

@@ -183,6 +183,8 @@ package struct TaskStatus: Hashable, Sendable {
   /// Why the task is in this state, for display: the scheduler's reason, a registry's error or the restart delay.
   package var message = ""
   package var since = Timestamp.epoch
+  /// When the task's latest container was started. Workers older than 0.8.0 do not report it.
+  package var startedAt: Timestamp?
   package var containerID = ""
   package var pid = 0
   /// The container's address. Empty with the network modes `host` and `none`.

@@ -68,7 +68,7 @@ extension Containers {
     let limits = logLimits(of: recipe)
     let output = LogDriver.uri(
       program: configuration.logDriver, directory: recipe.logDirectory, limits: limits,
-      journalFields: recipe.journalFields)
+      forwarding: recipe.logForwarding)
     return Prepared(id: recipe.id, rootfs: mounts, output: output, hasTerminal: options.needsTerminal)
   }
 

@@ -11,8 +11,8 @@ package enum LogDriver {
 
   /// The `binary://` URI that tells containerd to send a task's output to this driver. All settings are packed into one
   /// query value, because the shim would pass several values in no fixed order.
-  static func uri(program: String, directory: String, limits: LogLimits, journalFields: [String] = []) -> String {
-    let value = (["\(limits.bytesPerFile),\(limits.files),\(directory)"] + journalFields).joined(separator: "\n")
+  static func uri(program: String, directory: String, limits: LogLimits, forwarding: [String] = []) -> String {
+    let value = (["\(limits.bytesPerFile),\(limits.files),\(directory)"] + forwarding).joined(separator: "\n")
     return "binary://\(program.percentEncoded(keeping: "/,"))?\(argument)=\(value.percentEncoded(keeping: "/,"))"
   }
 

@@ -38,8 +38,8 @@ package struct ContainerRecipe: Sendable {
   package var memo: [UInt8] = []
   /// The directory for the container's output, created if missing. See `LogReader`.
   package var logDirectory: String
-  /// `NAME=VALUE` fields for the container's entries in journald. If empty, no output is sent to journald.
-  package var journalFields: [String] = []
+  /// The lines that tell the log driver where else to send the output; see `parse_settings` in LogDriver.c.
+  package var logForwarding: [String] = []
 
   package init(
     id: String, image: PreparedImage, spec: ContainerSpec, hostname: String, network: Network, logDirectory: String
@@ -50,5 +50,16 @@ package struct ContainerRecipe: Sendable {
     self.hostname = hostname
     self.network = network
     self.logDirectory = logDirectory
+  }
+}
+
+extension ContainerRecipe {
+  /// The command line, by Docker's rules: an explicit entrypoint discards the image's command, and explicit arguments
+  /// replace that command.
+  package var commandLine: [String] {
+    let entrypoint = spec.entrypoint ?? image.config.entrypoint
+    let command = spec.args.isEmpty && spec.entrypoint == nil ? image.config.command : spec.args
+    // `ENTRYPOINT [""]` is how an image clears the entrypoint of its base.
+    return (entrypoint == [""] ? [] : entrypoint) + command
   }
 }

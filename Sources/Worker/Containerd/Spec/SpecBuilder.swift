@@ -63,14 +63,8 @@ struct SpecBuilder {
     return chosen.isEmpty ? "/" : chosen
   }
 
-  /// The command line, by Docker's rules: an explicit entrypoint discards the image's command, and explicit arguments
-  /// replace that command.
   private func arguments() throws(WarrenError) -> [String] {
-    let image = recipe.image.config
-    let entrypoint = recipe.spec.entrypoint ?? image.entrypoint
-    let command = recipe.spec.args.isEmpty && recipe.spec.entrypoint == nil ? image.command : recipe.spec.args
-    // `ENTRYPOINT [""]` is how an image clears the entrypoint of its base.
-    let arguments = (entrypoint == [""] ? [] : entrypoint) + command
+    let arguments = recipe.commandLine
     guard !arguments.isEmpty else {
       throw WarrenError(
         .invalidArgument,

@@ -23,6 +23,7 @@ struct LocalContainers {
     var task = Self.shown(container.task, as: .running)
     task.status.attempt = container.attempt
     task.status.since = time
+    task.status.startedAt = time
     task.status.lastExit = stopped[task.id]?.status.lastExit ?? task.status.lastExit
     running[container.id] = task
     changes += 1
@@ -65,6 +66,7 @@ struct LocalContainers {
       task.status.state = reported.status.state
       task.status.isStopped = reported.status.isStopped
       task.status.lastExit = task.status.lastExit ?? reported.status.lastExit
+      task.status.startedAt = task.status.startedAt ?? reported.status.startedAt
     }
     return task
   }

@@ -139,7 +139,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     }
     recipe.spec.env += inputs.env
     recipe.filesOfUser = inputs.filesOfUser
-    recipe.journalFields = journalFields(of: task)
+    recipe.logForwarding = logForwarding(of: task, recipe)
     recipe.keptFiles = Self.keptFiles(of: task.filesID)
     recipe.limits = task.spec.limits
     recipe.reservations = task.spec.reservations

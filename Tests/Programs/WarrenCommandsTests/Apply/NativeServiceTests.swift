@@ -82,6 +82,10 @@ import Testing
     ),
     ("docker-api: true", ["--docker-api"]),
     ("docker-api: true\ndocker-logs: true", ["--docker-api", "--docker-logs"]),
+    (
+      "log-driver: gelf\nlog-address: udp://logs:12201\nlog-label: team",
+      ["--log-driver", "gelf", "--log-address", "udp://logs:12201", "--log-label", "team"]
+    ),
     ("log-driver: journald\nlog-tag: app", ["--log-driver", "journald", "--log-tag", "app"]),
     ("https: [a.test, b.test:81]", ["--https", "a.test", "--https", "b.test:81"]),
     ("http: [a.lan]\ngrpc: true", ["--http", "a.lan", "--grpc", "true"]),

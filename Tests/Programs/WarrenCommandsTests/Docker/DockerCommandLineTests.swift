@@ -8,7 +8,7 @@ import Testing
 
 struct DockerCommandLineTests {
   private func parse(_ line: String) async throws -> any ParsableCommand {
-    try await WarrenMain.parse(DockerCommandLine.arguments(of: line.split(separator: " ").map(String.init)))
+    try await WarrenMain.parse(DockerLink(line.split(separator: " ").map(String.init)).arguments)
   }
 
   @Test func `The binary acts as docker or docker-compose when invoked by that name`() async throws {
@@ -50,13 +50,17 @@ struct DockerCommandLineTests {
     #expect(prune.all && prune.options.confirmation.yes && prune.options.filter == ["until=24h"])
   }
 
-  @Test(arguments: [("docker run --uts host x", "--uts"), ("docker swarm init", "swarm"), ("docker -H=x ps", "-H")])
+  @Test(arguments: [
+    ("docker run --uts host x", "--uts"), ("docker swarm init", "swarm"), ("warren docker -H=x ps", "-H"),
+  ])
   func `An unsupported docker flag or command is refused by name`(line: String, name: String) async {
     let error = await #expect(throws: WarrenError.self) { _ = try await parse(line) }
     #expect(error?.message.contains(name) == true)
   }
 
-  @Test(arguments: ["commit", "save", "pause", "swarm", "service", "stack", "compose watch", "compose publish"])
+  @Test(arguments: [
+    "commit", "save", "pause", "swarm", "service create", "node rm", "compose watch", "compose publish",
+  ])
   func `A command that Warren lacks is refused with what to use instead`(command: String) async {
     let error = await #expect(throws: WarrenError.self) { _ = try await parse("docker \(command)") }
     #expect(error?.message.contains("--help") == false)

@@ -11,7 +11,7 @@ import Testing
   }
 
   @Test func aLogDriversSettingsAreReadFromItsURIAndAnAttachedRunHasNone() {
-    let uri = LogDriver.uri(program: "/warren", directory: "/a+b %", limits: LogLimits(), journalFields: ["TAG=ä&?"])
+    let uri = LogDriver.uri(program: "/warren", directory: "/a+b %", limits: LogLimits(), forwarding: ["TAG=ä&?"])
     #expect(LogDriver.settings(in: uri) == "10000000,2,/a+b %\nTAG=ä&?")
     #expect(LogDriver.settings(in: "/run/warren/exec/t-0/stdout") == nil)
   }

@@ -51,6 +51,18 @@ check "and takes a named one" compose DATA=data: up -d
 docker exec shop-db-1 sh -c 'echo two >/data/file; echo three >/scratch/file'
 check "which both services see" docker_prints two exec shop-reader-1 cat /data/file
 
+echo "  -- the commands of Swarm"
+check "service ls counts replicas" docker_prints 1/1 service ls --filter name=shop_db --format '{{.Replicas}}'
+check "ps finds a task by Swarm's name" docker_prints "$(docker stack ps shop -qf name=shop_db)" ps -qf name=shop_db.1
+ln -s "$WARREN" "$MACHINE/docker"
+check "the link refuses a remote daemon" refuses 1 'use ssh://' on h1 env DOCKER_HOST=tcp://h2:2375 "$MACHINE/docker" ps
+on h1 setsid "$E2E/helpers/gelf-receiver.py" 127.0.0.1 12201 </dev/null >"$log/gelf" 2>&1 &
+disown
+docker run --rm -d --name talker --log-driver gelf --log-opt gelf-address=udp://localhost:12201 --init box:1 \
+  sh -c 'while echo hello; do sleep 0.2; done' >/dev/null
+check "gelf sends a container's lines" eventually 20 grep -m1 '"short_message": "hello"' "$log/gelf"
+docker rm -f talker >/dev/null
+
 echo "  -- removal"
 check "stop removes a container of --rm" docker stop web
 check "with its service" is_gone web

@@ -2,7 +2,7 @@ import ClusterModel
 
 extension DockerDocuments {
   /// The container events since an earlier catalog. Traefik rereads all containers after each event.
-  func events(since earlier: DockerDocuments) -> [DockerDocument] {
+  package func events(since earlier: DockerDocuments) -> [DockerDocument] {
     let (before, after) = (earlier.containerTasks, containerTasks)
     let (old, new) = (before.indexed(by: \.id), after.indexed(by: \.id))
     var events: [DockerDocument] = []

@@ -1,14 +1,20 @@
 import Foundation
 
 /// The query parameter `filters`: `{"key": {"value": true}}`, or `{"key": ["value"]}` from older clients.
-struct Filters: Sendable {
-  struct Invalid: Error { let message: String }
+package struct Filters: Sendable {
+  package struct Invalid: Error {
+    package let message: String
+
+    package init(message: String) { self.message = message }
+  }
 
   private let values: [String: [String]]
   /// Filters that are ignored. Docker's own client sends them, and they have no meaning here.
   private static let moot: Set = ["_up-to-date", "runtime"]
 
-  init(json: String?) throws(Invalid) {
+  package init(_ values: [String: [String]]) { self.values = values }
+
+  package init(json: String?) throws(Invalid) {
     let parsed = try? JSONSerialization.jsonObject(with: Data((json == "" ? "{}" : json ?? "{}").utf8))
     let values = (parsed as? [String: Any])?.mapValues {
       $0 as? [String] ?? ($0 as? [String: Bool])?.filter(\.value).map(\.key)
@@ -19,11 +25,13 @@ struct Filters: Sendable {
     self.values = values.compactMapValues(\.self).filter { !$0.value.isEmpty && !Self.moot.contains($0.key) }
   }
 
-  func has(_ key: String) -> Bool { values[key] != nil }
+  package func has(_ key: String) -> Bool { values[key] != nil }
 
-  func asks(_ key: String, for anyOf: [String]) -> Bool { values[key]?.contains(where: anyOf.contains) ?? false }
+  package func asks(_ key: String, for anyOf: [String]) -> Bool {
+    values[key]?.contains(where: anyOf.contains) ?? false
+  }
 
-  func apply(to documents: [DockerDocument]) throws(Invalid) -> [DockerDocument] {
+  package func apply(to documents: [DockerDocument]) throws(Invalid) -> [DockerDocument] {
     if let first = documents.first,
       let key = values.keys.first(where: { first.attributes[$0] == nil && !["id", "name", "label"].contains($0) })
     {
@@ -33,10 +41,11 @@ struct Filters: Sendable {
   }
 
   /// Whether the document matches all label filters, and at least one value of every other filter.
-  func matches(_ document: DockerDocument) -> Bool {
+  package func matches(_ document: DockerDocument) -> Bool {
     values.allSatisfy { key, wanted in
       switch key {
       case "id": document.attributes[key, default: [document.id]].contains { wanted.contains(where: $0.hasPrefix) }
+      case "name" where document.isOfSwarm: wanted.contains { document.name.lowercased().hasPrefix($0.lowercased()) }
       case "name":
         document.attributes[key, default: [document.name]].contains { name in
           wanted.contains { Self.name(name, matches: $0) }
@@ -56,15 +65,4 @@ struct Filters: Sendable {
     if isAtStart { return isAtEnd ? name == text : name.hasPrefix(text) }
     return isAtEnd ? name.hasSuffix(text) : name.contains(text)
   }
-}
-
-/// An API object, with the attributes that filters match against.
-struct DockerDocument {
-  let id: String
-  let name: String
-  let labels: [String: String]
-  /// The values of each filter key. `id` and `name` are needed only for an object that has several.
-  var attributes: [String: [String]] = [:]
-  /// Builds the JSON object. It is a closure so that only the documents that are sent get built.
-  let body: () -> [String: Any]
 }

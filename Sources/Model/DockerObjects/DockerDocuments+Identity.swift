@@ -1,12 +1,12 @@
-import ClusterModel
+package import ClusterModel
 import Crypto
 
 /// The ids and names of containers and their images.
 extension DockerDocuments {
   /// A monitor gets 64 hexadecimal digits, because some refuse any other id.
-  func id(of task: ClusterTask) -> String { isForMonitor ? Self.hash(task.id.rawValue) : task.id.rawValue }
+  package func id(of task: ClusterTask) -> String { isForMonitor ? Self.hash(task.id.rawValue) : task.id.rawValue }
 
-  func name(of task: ClusterTask) -> String {
+  package func name(of task: ClusterTask) -> String {
     (isForMonitor ? composeName(of: task) : statedName(of: task)) ?? task.swarmName
   }
 
@@ -17,7 +17,7 @@ extension DockerDocuments {
   }
 
   /// The tasks that a request can mean by this name or prefix of an id, with the best kind of match that any has.
-  func tasks(matching text: String) -> [ClusterTask] {
+  package func tasks(matching text: String) -> [ClusterTask] {
     let all = catalog.tasks
     let named = all.filter { names(of: $0).contains(text) }
     if !named.isEmpty { return named }
@@ -31,7 +31,7 @@ extension DockerDocuments {
   }
 
   /// The image of a container, by its name or id: https://docs.docker.com/reference/api/engine/version/v1.44/#tag/Image
-  func image(_ text: String) -> [String: Any]? {
+  package func image(_ text: String) -> [String: Any]? {
     let ids = [text, "sha256:\(text)"]
     let users = catalog.tasks.filter {
       $0.spec.container.image == text || ids.contains($0.status.imageDigest) || ids.contains(Self.standInID(of: $0))

@@ -1,17 +1,16 @@
-import ClusterModel
+package import ClusterModel
 
 /// Presents each task in the cluster as a Docker container, including the tasks on other nodes.
 extension DockerDocuments {
-  /// The tasks that appear as containers. A monitor does not get an ended task that has a successor, because Compose
-  /// removes the container that it replaces.
-  var containerTasks: [ClusterTask] {
+  /// The tasks that appear as containers. An ended task that has a successor is left out, because Compose removes
+  /// the container that it replaces.
+  package var containerTasks: [ClusterTask] {
     let placed = catalog.tasks.filter { $0.nodeID != nil }
-    guard isForMonitor else { return placed }
     let filled = Set(placed.filter(\.isMeantToRun).map(\.displayName))
     return placed.filter { $0.isMeantToRun || isRunning($0) || !filled.contains($0.displayName) }
   }
 
-  func containers(showsAll: Bool) -> [DockerDocument] {
+  package func containers(showsAll: Bool) -> [DockerDocument] {
     let networks = networksByName
     return containerTasks.filter { showsAll || isListed($0) }.map { task in
       let (id, names, status) = (id(of: task), names(of: task), status(of: task))
@@ -32,7 +31,7 @@ extension DockerDocuments {
         }
         return [
           "Id": id, "Names": names.map { "/" + $0 }, "Image": task.spec.container.image, "ImageID": imageID(of: task),
-          "Created": task.meta.createdAt.seconds, "State": status, "Status": statusText(of: task),
+          "Created": task.meta.createdAt.seconds, "State": status, "Status": state(of: task).text(now: now),
           "Labels": labels(of: task),
           "Ports": ports, "HostConfig": hostConfig(of: task, networks),
           "NetworkSettings": ["Networks": endpoints(of: task, networks)],
@@ -41,7 +40,7 @@ extension DockerDocuments {
     }
   }
 
-  func inspection(of task: ClusterTask) -> DockerDocument {
+  package func inspection(of task: ClusterTask) -> DockerDocument {
     DockerDocument(id: id(of: task), name: name(of: task), labels: [:]) {
       let (networks, ports) = (networksByName, ports(of: task))
       let bindings = ports.map { port, published in
@@ -84,10 +83,23 @@ extension DockerDocuments {
   /// The container's `HostConfig`. Its network mode is never `host`, because a client would then look for the container
   /// on the client's own node.
   private func hostConfig(of task: ClusterTask, _ networks: [String: ClusterNetwork]) -> [String: String] {
-    ["NetworkMode": task.spec.memberships.first.flatMap { networks[$0.name] }?.name ?? "none"]
+    if let owner = networkOwner(of: task) { return ["NetworkMode": "container:\(id(of: owner))"] }
+    return ["NetworkMode": task.spec.memberships.first.flatMap { networks[$0.name] }?.name ?? "none"]
+  }
+
+  /// The task whose network namespace this task shares: the one of the same slot, or else any on its node.
+  private func networkOwner(of task: ClusterTask) -> ClusterTask? {
+    if task.spec.networkOf.isEmpty { return nil }
+    let owners = catalog.tasks.filter {
+      $0.serviceName.lowercased() == task.spec.networkOf.lowercased() && $0.nodeID == task.nodeID && $0.isMeantToRun
+        && !$0.isOneOff
+    }
+    return owners.first { $0.slot == task.slot } ?? owners.first
   }
 
   private func endpoints(of task: ClusterTask, _ networks: [String: ClusterNetwork]) -> [String: [String: Any]] {
+    // Docker has a network of that name, and Prometheus' discovery skips a container that is in no network.
+    if task.spec.network == .none, task.spec.networkOf.isEmpty { return ["none": ["NetworkID": "", "IPAddress": ""]] }
     guard isRunning(task), let address = task.address else { return [:] }
     let own = task.spec.memberships.compactMap { networks[$0.name] }
     return Dictionary(
