@@ -50,12 +50,9 @@ extension Deploy {
   }
 
   private static func plainVolumes(of request: Warren_V1_ApplyServicesRequest) -> [String] {
-    // Replicas may have a volume each, as in `data-{{.Task.Slot}}`. The first replica's stands for all.
-    let mounted = (request.hasIntent ? request.intent.services : request.changes).map(\.spec).flatMap { spec in
-      let template = TaskTemplate(service: "", name: spec.name, slot: 1)
-      return spec.task.container.mounts.filter { $0.kind == .volume }.compactMap { template.resolve($0.source) }
-    }
-    return Set(mounted).subtracting([""] + request.volumes.filter { !$0.options.isEmpty }.map(\.name)).sorted()
+    let changes = request.hasIntent ? request.intent.services : request.changes
+    let mounted = volumeNames(of: changes.compactMap { try? ServiceSpec(wire: $0.spec) })
+    return mounted.subtracting(request.volumes.filter { !$0.options.isEmpty }.map(\.name)).sorted()
   }
 
   private mutating func setStack(from request: Warren_V1_ApplyServicesRequest) throws(WarrenError) {

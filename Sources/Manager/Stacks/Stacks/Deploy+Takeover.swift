@@ -19,16 +19,28 @@ extension Deploy {
         + "'warren takeover --undo \(stack)'; an administrator can deploy all the same with --ignore-docker")
   }
 
-  /// The new volumes that Docker may have data for. Nil unless this is a stack's first deploy, or the first with
-  /// volumes: `compose up` may have deployed only a service without any.
+  /// The new volumes that Docker may have data for: at a stack's first deploy all in its files, and later those that
+  /// the deploy adds. Nil for a later deploy that adds none.
   package func dockerVolumesToSurvey(in view: StoreView) -> [String]? {
     guard let stack, restores == nil else { return nil }
     let new = plainVolumes.filter { view.volume(named: $0) == nil }
-    return view.services(ofStack: stack).isEmpty || !new.isEmpty && new == plainVolumes ? new : nil
+    let deployed = view.services(ofStack: stack).map(\.spec)
+    if deployed.isEmpty { return new }
+    // A mounted volume may have no record until a task starts, and must not count as added at each deploy.
+    let added = Self.volumeNames(of: specs).subtracting(Self.volumeNames(of: deployed)).intersection(new)
+    return added.isEmpty ? nil : added.sorted()
   }
 
-  /// Keeps a stack's first deploy from starting on empty volumes while Docker has their data, and from writing to the
-  /// same paths as Swarm's tasks. A client that does not ask for this guard gets warnings.
+  /// Replicas may have a volume each, as in `data-{{.Task.Slot}}`. The first replica's stands for all.
+  static func volumeNames(of specs: [ServiceSpec]) -> Set<String> {
+    let names = specs.flatMap { spec in
+      spec.task.namedVolumes.compactMap { TaskTemplate(service: "", name: spec.name, slot: 1).resolve($0.source) }
+    }
+    return Set(names)
+  }
+
+  /// Keeps a stack from starting on empty volumes while Docker has their data, and from writing to the same paths as
+  /// Swarm's tasks. A client that does not ask for this guard gets warnings.
   func checkDocker(in view: StoreView, _ context: Context) throws(WarrenError) -> [Finding] {
     let reports = context.survey.docker
     guard let stack, let names = dockerVolumesToSurvey(in: view), let first = specs.first, !reports.isEmpty else {
@@ -59,8 +71,7 @@ extension Deploy {
       throw WarrenError(
         .failedPrecondition,
         "\(problems.map(\.text).joined(separator: "; ")); nothing was changed; "
-          + "--ignore-docker deploys without that data"
-      )
+          + "--ignore-docker deploys without that data")
     }
     return problems.map { Finding(isGuarded ? .leftInDocker : .dataLeftBehind, $0.object, text: $0.text) }
   }

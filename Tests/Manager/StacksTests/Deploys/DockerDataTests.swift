@@ -9,7 +9,7 @@ import WarrenProto
 @testable import ManagerTestKit
 @testable import Stacks
 
-/// A stack's first deploy beside Docker's data.
+/// Deploys that create volumes beside Docker's data.
 @Suite struct DockerDataTests {
   private var fixture: StackFixture
   private var file = StackFixture.database()
@@ -92,6 +92,21 @@ import WarrenProto
     try deploy { $0.intent.scope.names = ["web"] }
     report(on: "n2")
     #expect(try refusal().contains("volume data would start empty"))
+  }
+
+  @Test mutating func aVolumeThatALaterDeployAddsIsGuarded() throws {
+    try deploy()
+    file.volumes.append("more")
+    file.services[0].task.container.mounts.append(Mount(kind: .volume, source: "more", target: "/more"))
+    report(on: "n2", "more")
+    #expect(try refusal().contains("volume more would start empty"))
+  }
+
+  @Test mutating func aVolumeOutsideTheScopeDoesNotStopALaterDeploy() throws {
+    file.services.append(StackFixture.service("web"))
+    try deploy { $0.intent.scope.names = ["web"] }
+    report(on: "n2")
+    try deploy { $0.intent.scope.names = ["web"] }
   }
 
   @Test mutating func aDryRunReportsTheRefusal() throws {

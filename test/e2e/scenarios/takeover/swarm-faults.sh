@@ -44,6 +44,10 @@ copy=$(grep -o "ssh h2 [^']*" <<<"$last_output")
 check "the error's command copies the volume" on laptop env "PATH=$MACHINE/laptop/bin:${WARREN%/*}:$PATH" "HOME=$MACHINE/laptop" \
   sh -c "${copy/ssh h2/ssh root@h2}"
 check "the deploy then has the data" eval 'owner stack deploy -c old.yml old && says rows owner service exec old_db -- cat /data/file'
+on h3 sh -c 'echo more >"$(docker volume inspect -f "{{.Mountpoint}}" "$(docker volume create old_more)")/file"'
+sed -i 's|"data:/data"|&, "more:/more"|; s|{data: }|{data: , more: }|' "$STACKS/old.yml"
+check "a deploy that adds a volume is refused too" refuses 1 'old_more would start empty, and Docker has its data on node h3' \
+  owner stack deploy -c old.yml old
 
 echo "  -- between two restarts"
 {
