@@ -14,9 +14,9 @@ extension Deploy {
     if isByAdministrator, localNode == node.id || intent?.wire.ignoreDocker == true { return }
     throw WarrenError(
       .failedPrecondition,
-      "the takeover of \(stack) from Docker on node \(node.id) has not finished, and its volumes may be incomplete; "
-        + "nothing was changed; there, run the takeover again, which resumes it, or go back with "
-        + "'warren takeover --undo \(stack)'; an administrator can deploy all the same with --ignore-docker")
+      "the takeover of \(stack) from Docker has not finished, as node \(node.id) reports, and its volumes may be "
+        + "incomplete; nothing was changed; on the machine where it began, run it again, which resumes it, or go back "
+        + "with 'warren takeover --undo \(stack)'; an administrator can deploy all the same with --ignore-docker")
   }
 
   /// The new volumes that Docker may have data for: at a stack's first deploy all in its files, and later those that

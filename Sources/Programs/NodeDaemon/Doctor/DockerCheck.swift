@@ -7,7 +7,8 @@ enum DockerCheck {
   static func checks(beside tasks: [ClusterTask], dataDirectory: String) -> [DoctorCheck] {
     if let project = TakeoverFiles.stacks(.unfinished, in: dataDirectory).first {
       let detail = "the takeover of \(project) has not finished, so it may run neither in Docker nor in Warren"
-      return [.warning("docker", detail, fix: "run 'warren takeover \(project)', or add --undo to go back")]
+      let fix = "on the machine where it began, run it again, or go back with 'warren takeover --undo \(project)'"
+      return [.warning("docker", detail, fix: fix)]
     }
     let installations = DockerInstallation.all().filter(\.isReadable)
     if installations.isEmpty { return [] }

@@ -132,6 +132,7 @@ check "is undone on request" says 'Returned to Swarm' owner takeover --undo app
 check "with all data" swarm_has_all
 check "a kill after the stop" interrupt_at "Swarm's containers stopped" KILL takeover --swarm app -c app.yml
 check "is a condition" eventually 20 reports takeover-unfinished
+check "a deploy does not send the owner to a node" refuses 1 'on the machine where it began' owner stack deploy -c app.yml app
 check "is undone on request" says "Swarm's services run as before" owner takeover --undo app
 check "with all data" swarm_has_all
 
