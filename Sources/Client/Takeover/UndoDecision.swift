@@ -19,8 +19,8 @@ struct UndoDecision {
   private var swarm: SwarmState?
   private let services: [Warren_V1_Service]
   private let volumes: [Warren_V1_Volume]
-  /// The digests of the node's images that were loaded from archives, which include the images taken over from Docker.
-  private let loadedDigests: Set<String>
+  /// The digests of the images that came from Docker: those that Swarm ran, or else all that the node has loaded.
+  private let originalDigests: Set<String>
 
   private var copies: [Warren_V1_Volume] { record.copies(among: volumes).filter { $0.options.isEmpty } }
 
@@ -32,7 +32,7 @@ struct UndoDecision {
     services = try await site.services(of: record.stacks)
     volumes = try await site.volumes()
     let images = try? await site.client.images(on: site.node.id.rawValue, site.options.callOptions)
-    loadedDigests = Set(images?.filter(\.hasRecordedAt).map(\.digest) ?? [])
+    originalDigests = record.swarm?.digests ?? Set(images?.filter(\.hasRecordedAt).map(\.digest) ?? [])
     self.record = record
     self.site = site
     if hasReplacements { self.record.volumes += addedVolumes }
@@ -210,7 +210,7 @@ struct UndoDecision {
     // The record has no digest if the service had not started when the takeover finished. Older releases also did not
     // pin loaded images to a digest.
     guard let digest = record.imageDigests[service.spec.name] else {
-      return pins.count > 1 || !pins.isSubset(of: loadedDigests)
+      return pins.count > 1 || !pins.isSubset(of: originalDigests)
     }
     return service.imageDigests[service.revision] != digest || pins != [digest]
   }

@@ -26,6 +26,8 @@ struct SwarmPlan: Sendable {
   var labels: [NodeID: [String: String]] = [:]
   var registries: [NodeID: RegistryAccess] = [:]
   var images: [Image] = []
+  /// The digests of the services' images, pulled or loaded.
+  var digests: Set<String> = []
   /// The images that the owner has loaded into Warren.
   var loadedImages: Set<String> = []
   /// The external secrets and configs that Warren lacks, with their values.

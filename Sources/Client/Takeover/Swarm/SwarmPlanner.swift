@@ -217,7 +217,9 @@ struct SwarmPlanner {
     async throws
   {
     // The owner has loaded it, so no registry has to know it.
-    if inventory.copies(of: declared.image).contains(where: \.hasRecordedAt) {
+    let loaded = inventory.copies(of: declared.image).filter(\.hasRecordedAt)
+    if !loaded.isEmpty {
+      plan.digests.formUnion(loaded.map(\.digest))
       plan.loadedImages.insert(declared.image)
       return
     }
@@ -232,6 +234,7 @@ struct SwarmPlanner {
           "\(declared.image) came from no registry; \(Self.advice(toLoad: declared.image, from: task.nodeID))")
       }
     }
+    if let digest { plan.digests.insert(digest) }
     var image =
       plan.images.first { $0.name == declared.image && $0.digest == digest }
       ?? .init(name: declared.image, digest: digest)

@@ -33,6 +33,7 @@ struct SwarmPreparation {
     }
     record.volumes.removeAll { places[$0] == nil }
     record.swarm?.volumes = places
+    record.swarm?.digests = plan.digests
     record.swarm?.secrets += plan.secrets.keys.map { .init(name: $0.name, isConfig: $0.kind == .config) }
   }
 

@@ -188,6 +188,8 @@ struct SwarmRecord: Codable, Sendable {
   var secrets: [Secret] = []
   /// The image of each service whose tag no longer means what Swarm runs.
   var images: [String: String] = [:]
+  /// The digests of the images that Swarm runs, on any node.
+  var digests: Set<String> = []
 }
 
 extension DockerContainer.Mount {

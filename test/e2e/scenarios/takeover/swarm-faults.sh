@@ -120,9 +120,10 @@ check "another volume" refuses 1 '/data of Swarm'\''s app_log is log-' take --ac
 check "none has changed Swarm" swarm_has_all
 
 echo "  -- failures"
-stack 'healthcheck: {test: [CMD, absent], interval: 1s, retries: 1}' >"$STACKS/app.yml"
+stack 'healthcheck: {test: "true >/data/written; exit 1", interval: 1s, retries: 1}' >"$STACKS/app.yml"
 check "a service that fails in Warren" refuses 1 "is undone; Swarm's services run as before" take
 check "leaves each replica with its own data" swarm_has_all
+check "and with what it wrote in Warren" says /data/written eval 'for slot in {1..5}; do in_slot $slot sh -c "echo /data/*"; done'
 stack >"$STACKS/app.yml"
 check "Ctrl-C after the stop" interrupt_at "Swarm's containers stopped" INT takeover --swarm app -c app.yml
 check "is undone" grep "is undone; Swarm's services run as before" "$MACHINE/takeover.log"
