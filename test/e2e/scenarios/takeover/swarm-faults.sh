@@ -13,6 +13,11 @@ swarm_service() {
   echo "  $1: {image: 'laptop:5000/box:1', stop_grace_period: 0s, $2, deploy: {endpoint_mode: dnsrr${3:+, $3}}}"
 }
 on_node() { echo "placement: {constraints: ['node.hostname == $1']}"; }
+# make_nodes AVAILABILITY HOST...
+make_nodes() {
+  local host
+  for host in "${@:2}"; do swarm node update --availability "$1" "$host" >/dev/null; done
+}
 
 echo "  -- joining"
 { echo services: && swarm_service ui 'ports: [{target: 80, published: 8080, mode: host}]' 'mode: global'; } >"$STACKS/ui.yml"
@@ -54,12 +59,15 @@ echo "  -- between two restarts"
   echo services:
   swarm_service volume 'volumes: ["data:/data"]' 'restart_policy: {delay: 1h}'
   swarm_service path 'volumes: ["/srv/loop:/data"]' 'restart_policy: {delay: 1h}'
-  swarm_service reader 'volumes: ["/srv/loop:/data:ro"]'
+  swarm_service reader 'volumes: ["/srv/loop:/data:ro"], secrets: [token]'
   echo 'volumes: {data: }'
+  echo 'secrets: {token: {external: true}}'
 } >"$STACKS/loop.yml"
+echo swarm | swarm secret create token - >/dev/null
+echo warren | owner secret create token - >/dev/null
 for host in h1 h2 h3; do on "$host" mkdir /srv/loop; done
 # With both on one node, Swarm would spread them at the undo.
-for host in h1 h3; do swarm node update --availability pause "$host" >/dev/null; done
+make_nodes pause h1 h3
 swarm_deploy loop
 for name in volume path; do
   eventually 60 swarm_runs "loop_$name" 1
@@ -67,13 +75,36 @@ for name in volume path; do
   on h2 sh -c 'docker kill "$(docker ps -qf "name=$0")"' "loop_$name" >/dev/null
   eventually 60 swarm_runs "loop_$name" 0
 done
-for host in h1 h3; do swarm node update --availability active "$host" >/dev/null; done
+make_nodes active h1 h3
 check "the takeover warns of a path that is only read" says 'loop_reader reads /srv/loop from the disk of h2' \
   owner takeover --swarm loop -c loop.yml
+check "and of a secret that Warren has too" grep -F "Warren has secret token already" <<<"$last_output"
 check "the undo" owner takeover --undo --swarm loop
+check "leaves Warren's own secret" says '"token"' owner secret list -o json
 for name in volume path; do
   check "starts the service beside its $name" eventually 30 says "$name" in_task "loop_$name" cat /data/file
 done
+
+echo "  -- scaled to 0"
+{ echo services: && swarm_service db 'volumes: ["data:/data"]' && echo 'volumes: {data: }'; } >"$STACKS/idle.yml"
+make_nodes pause h1 h3
+swarm_deploy idle
+eventually 60 swarm_runs idle_db 1
+in_task idle_db sh -c 'echo old >/data/file'
+swarm service scale --detach idle_db=0 >/dev/null
+eventually 60 eval 'equal "$(on h2 docker ps -aqf name=idle_db)" ""'
+make_nodes active h1 h3
+require "a takeover" owner takeover --swarm idle -c idle.yml
+check "the service starts in Warren, and writes" \
+  eval 'owner service start idle_db && owner service exec idle_db -- sh -c "echo new >>/data/file" </dev/null'
+check "the undo says where its data is" says 'idle_db has no task, and its data is on h2' owner takeover --undo --swarm idle
+require "another takeover" owner takeover --swarm idle -c idle.yml
+make_nodes pause h2
+swarm_deploy idle
+require "a deploy to Swarm starts it on another node" eventually 60 swarm_runs idle_db 1
+make_nodes active h2
+check "the undo" owner takeover --undo --swarm idle --keep warren
+check "starts it beside its data" eventually 30 eval 'equal "$(in_task idle_db cat /data/file | xargs)" "old new"'
 
 echo "  -- refusals"
 echo key | swarm secret create key - >/dev/null
@@ -136,6 +167,13 @@ check "is a condition" eventually 20 reports takeover-unfinished
 check "a deploy does not send the owner to a node" refuses 1 'on the machine where it began' owner stack deploy -c app.yml app
 check "is undone on request" says "Swarm's services run as before" owner takeover --undo app
 check "with all data" swarm_has_all
+stack 'healthcheck: {test: [CMD, absent], start_period: 1h}' >"$STACKS/app.yml"
+check "a kill during the deploy" interrupt_at 'Service created' KILL takeover --swarm app -c app.yml
+MODE=b stack >"$STACKS/app.yml"
+check "a resume that is refused names the way back" refuses 1 "'warren takeover --undo --swarm app' goes back" take
+check "which works" says "Swarm's services run as before" owner takeover --undo --swarm app
+check "with all data" swarm_has_all
+stack >"$STACKS/app.yml"
 
 echo "  -- both sides run"
 require "a takeover" take
