@@ -108,8 +108,7 @@ package struct TakeoverRun {
         if earlier != nil { try requireFeasible([plan.findings]) }
         moves.append((plan, earlier ?? TakeoverRecord(stacks: group.stacks)))
       } catch {
-        // The earlier takeover cannot be resumed, so undo it rather than leave Docker's containers stopped.
-        if let earlier, !earlier.hasDeployed, !isDryRun { try await undoEarlier(earlier) }
+        try await giveUp(resuming: earlier)
         throw error
       }
     }
@@ -132,7 +131,9 @@ package struct TakeoverRun {
   /// Undoes each unfinished takeover of these stacks that cannot be resumed.
   func settleUnfinished(among stacks: [String]) async throws {
     for record in try await site.records.unfinished() where !Set(record.stacks).isDisjoint(with: stacks) {
-      guard (record.swarm == nil) == (site.swarm == nil) else {
+      // Docker's group is in its record, but Swarm's stacks need their files, so the command must name all of them.
+      let hasSameOrigin = (record.swarm == nil) == (site.swarm == nil)
+      guard hasSameOrigin, record.swarm == nil || Set(record.stacks) == Set(stacks) else {
         throw WarrenError(
           .failedPrecondition,
           "the takeover of \(record.title) from \(record.origin) has not finished; nothing was changed; "
@@ -149,7 +150,16 @@ package struct TakeoverRun {
     }
   }
 
-  func undoEarlier(_ record: TakeoverRecord) async throws {
+  /// Undoes an earlier takeover whose plan now fails, rather than leave Docker's containers stopped. After its deploy
+  /// Warren may be serving, so the owner decides.
+  func giveUp(resuming earlier: TakeoverRecord?) async throws {
+    guard let earlier, !isDryRun else { return }
+    guard earlier.hasDeployed else { return try await undoEarlier(earlier) }
+    Terminal.warn(
+      "\(earlier.origin)'s containers are stopped, and Warren may not run all; '\(earlier.undoCommand)' goes back")
+  }
+
+  private func undoEarlier(_ record: TakeoverRecord) async throws {
     var undo = TakeoverUndo(record, at: site)
     Terminal.notes(["the earlier takeover of \(record.title) has been undone: \(try await undo.run())"])
   }
@@ -193,7 +203,7 @@ package struct TakeoverRun {
     show("Taking over \(title) from \(plan.swarm == nil ? "Docker" : "Swarm")\(isDryRun ? " would" : ""):")
     for line in plan.lines { show("  \(line)") }
     let accepted = acceptsDifferences ? plan.findings.differences + plan.findings.addresses : []
-    Terminal.warnings(plan.findings.warnings + accepted)
+    Terminal.warnings(plan.findings.warnings.distinct(by: \.self) + accepted)
   }
 
   private func present(_ registries: RegistryAccess) {

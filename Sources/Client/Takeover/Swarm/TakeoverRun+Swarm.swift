@@ -11,12 +11,6 @@ extension TakeoverRun {
     try await site.exclusively { flag in
       try await settleUnfinished(among: sources.map(\.stack))
       let earlier = try await site.records.unfinished().first { !Set($0.stacks).isDisjoint(with: sources.map(\.stack)) }
-      if let earlier, Set(earlier.stacks) != Set(sources.map(\.stack)) {
-        throw WarrenError(
-          .failedPrecondition,
-          "the takeover of \(earlier.title) has not finished; nothing was changed; "
-            + "resume it with '\(earlier.resumeCommand)', or go back with '\(earlier.undoCommand)'")
-      }
       var state = try await swarm.state()
       // The services that an interrupted takeover has stopped count in their earlier state.
       for (index, live) in state.services.enumerated() where live.spec.isChangedByTakeover {
@@ -42,17 +36,11 @@ extension TakeoverRun {
     let plan: TakeoverPlan
     do {
       var planner = TakeoverPlanner(site, flag: flag)
-      var found = try await planner.plan(sources, in: state, after: record)
-      found.findings.warnings = found.findings.warnings.distinct(by: \.self)
-      plan = found
+      plan = try await planner.plan(sources, in: state, after: record)
       if earlier?.hasDeployed != true || isDryRun { try present(plan, of: DockerServer.Group(stacks: record.stacks)) }
       try requireFeasible([plan.findings])
     } catch {
-      // The earlier takeover cannot be resumed, so undo it rather than leave Swarm's services stopped.
-      if let earlier, !earlier.hasDeployed, !isDryRun { try await undoEarlier(earlier) }
-      if let earlier, earlier.hasDeployed, !isDryRun {
-        Terminal.warn("Swarm's services are stopped, and Warren may not run all; '\(earlier.undoCommand)' goes back")
-      }
+      try await giveUp(resuming: earlier)
       throw error
     }
     if isDryRun { return }
