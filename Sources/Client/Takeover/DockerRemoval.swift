@@ -136,8 +136,7 @@ package struct DockerRemoval {
   static func removal(on host: TakeoverHost) async -> [String] {
     let arguments =
       ["--show", "--showformat=${Package} ${db:Status-Status}\\n"] + Self.dockerPackages + Self.runtimePackages
-    let output = try? await host.output("dpkg-query", arguments, tolerating: [1], to: "list the packages")
-    let lines = String(decoding: output ?? [], as: UTF8.self).split(separator: "\n")
+    let lines = (try? await host.lines("dpkg-query", arguments, tolerating: [1], to: "list the packages")) ?? []
     let installed = { (packages: [String]) in
       packages.filter { lines.contains("\($0) installed") }.joined(separator: " ")
     }

@@ -82,25 +82,9 @@ struct RegistryAccess {
   }
 
   /// Writes the missing files. A file that exists is the owner's choice, and stays.
-  func write() throws {
-    for file in missingFiles {
-      do {
-        let url = URL(filePath: file.path)
-        try FileManager.default.createDirectory(at: url.deletingLastPathComponent(), withIntermediateDirectories: true)
-        try file.text.write(to: url, atomically: true, encoding: .utf8)
-      } catch {
-        throw WarrenError(.failedPrecondition, "cannot write \(file.path); nothing was taken over; check that disk")
-      }
-    }
-  }
-
-  /// Does the same on another machine.
   func write(on host: TakeoverHost) async throws {
-    for file in files {
-      try await host.script(
-        #"[ -e "$1" ] || { mkdir -p "${1%/*}"; cat >"$1.new"; mv "$1.new" "$1"; }"#, [file.path], input: file.text,
-        to: "write \(file.path)")
-    }
+    let script = #"if [ -e "$1" ]; then cat >/dev/null; else mkdir -p "${1%/*}"; cat >"$1.new"; mv "$1.new" "$1"; fi"#
+    for file in files { try await host.script(script, [file.path], input: file.text, to: "write \(file.path)") }
   }
 
   private var missingFiles: [HostsFile] { files.filter { !$0.path.isExistingPath } }

@@ -49,10 +49,10 @@ struct TakeoverHost: Sendable {
     }
   }
 
-  func lines(_ name: String, _ arguments: [String], tolerating: Set<Int32> = [], to what: String) async throws
-    -> [String]
-  {
-    let output = try await output(name, arguments, tolerating: tolerating, to: what)
+  func lines(
+    _ name: String, _ arguments: [String], input: String? = nil, tolerating: Set<Int32> = [], to what: String
+  ) async throws -> [String] {
+    let output = try await output(name, arguments, input: input, tolerating: tolerating, to: what)
     return String(decoding: output, as: UTF8.self).split(separator: "\n").map(String.init)
   }
 
@@ -61,8 +61,7 @@ struct TakeoverHost: Sendable {
   func script(_ text: String, _ arguments: [String] = [], input: String? = nil, to what: String) async throws
     -> [String]
   {
-    let output = try await output("sh", ["-euc", text, "sh"] + arguments, input: input, to: what)
-    return String(decoding: output, as: UTF8.self).split(separator: "\n").map(String.init)
+    try await lines("sh", ["-euc", text, "sh"] + arguments, input: input, to: what)
   }
 
   /// The space that is free in the first of these directories that exists; nil if none does.

@@ -1,6 +1,5 @@
 import ClientKit
 import ClusterModel
-import ClusterSecurity
 import Foundation
 import ProgramSupport
 import SystemPackage
@@ -46,14 +45,10 @@ package struct TakeoverRecords: Sendable {
     let isFinished = record.stage == .finished
     let path = path(of: record, isFinished ? .finished : .unfinished)
     let json = try JSONEncoder().encode(record)
-    if host.destination == nil {
-      try PrivateFile(path).write(Array(json))
-    } else {
-      // Check the size, because a connection that breaks looks like the end of the input.
-      try await host.script(
-        #"umask 077; cat >"$1.new"; [ "$(wc -c <"$1.new")" = "$2" ]; sync "$1.new"; mv "$1.new" "$1"; sync "${1%/*}""#,
-        [path, "\(json.count)"], input: String(decoding: json, as: UTF8.self), to: "write \(path)")
-    }
+    // Check the size, because a connection that breaks looks like the end of the input.
+    try await host.script(
+      #"umask 077; cat >"$1.new"; [ "$(wc -c <"$1.new")" = "$2" ]; sync "$1.new"; mv "$1.new" "$1"; sync "${1%/*}""#,
+      [path, "\(json.count)"], input: String(decoding: json, as: UTF8.self), to: "write \(path)")
     // If a crash leaves both files behind, the unfinished record is used. That is safe for both a takeover and an undo.
     try await remove(self.path(of: record, isFinished ? .unfinished : .finished))
   }
@@ -68,13 +63,7 @@ package struct TakeoverRecords: Sendable {
 
   /// Removes a file, and throws if it remains: a leftover unfinished record would block every later deploy.
   private func remove(_ path: String) async throws {
-    guard host.destination == nil else {
-      try await host.output("rm", ["-f", "--", path], to: "remove \(path)")
-      return
-    }
-    PrivateFile(path).remove()
-    guard path.isExistingPath else { return }
-    throw WarrenError(.failedPrecondition, "cannot remove \(path); check that disk, and remove it")
+    try await host.script(#"[ ! -e "$1" ] || { rm -f -- "$1"; sync "${1%/*}"; }"#, [path], to: "remove \(path)")
   }
 
   private func read(_ state: TakeoverFiles.State) async throws -> [TakeoverRecord] {
@@ -88,6 +77,7 @@ package struct TakeoverRecords: Sendable {
   }
 
   private func files(endingIn suffix: String) async throws -> [(name: String, json: Data)] {
+    // Every deploy on a node reads the records, so that starts no process.
     guard host.destination != nil else {
       let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
       return names.filter { $0.hasSuffix(suffix) }.sorted().map {

@@ -73,7 +73,7 @@ package struct TakeoverRun {
       let registries = await RegistryAccess(info: server.info, images: server.containers.map(\.image))
       present(registries)
       try requireFeasible(moves.map(\.plan.findings))
-      if !isDryRun { try registries.write() }
+      if !isDryRun { try await registries.write(on: .local) }
       for move in moves where !isDryRun {
         var change = try await TakeoverSwitch(move.plan, move.record, at: site, flag: flag, waitOptions: waitOptions)
         try await change.run()

@@ -82,7 +82,7 @@ struct DockerRemovalTests {
     ) { host in [try? SocketAddress(ipAddress: addresses[host] ?? host, port: 0)].compactMap(\.self) }
     try #require(access.lines.count == 5 && access.advice.count == 2)
     #expect(access.advice[0].contains("gone.test") && access.advice[1].contains("HTTPS_PROXY=http://proxy:3128"))
-    try access.write()
+    try await access.write(on: .local)
     #expect(access.lines.isEmpty)
     let hosts = HostDirectories(["\(etc)/containerd/certs.d"])
     for registry in ["nas:5000", "10.0.0.2:5000", "four.test", "six.test"] {
