@@ -100,3 +100,10 @@ package struct DockerServer: Sendable {
 extension DockerContainer {
   var isBuilder: Bool { name.hasPrefix("buildx_buildkit_") }
 }
+
+extension DockerContainer.Mount {
+  /// The host's path, if the container writes data to it.
+  var dataPath: String? { isWritable ? hostPath : nil }
+  /// The host's path, unless it belongs to the system.
+  var hostPath: String? { type == "bind" ? Mount(kind: .bind, source: source ?? "/", target: target).dataPath : nil }
+}

@@ -214,24 +214,25 @@ struct ProjectPlan {
     let place = "\(mount.target) of \(container.name)"
     let remedy = "and not in the files; correct those or their .env"
     if mount.isAnonymous, own == nil || own?.isAnonymousVolume == true, let volume = project.server.volume(mount.name) {
-      guard spec.task.container.covers(mount.target) else {
-        return add(volume, at: mount.target, of: spec, slot: spec.mode == .global ? 0 : slot, title: place)
-      }
-      guard volume.mayHaveData else { return }
-      findings.obstacles.append(
-        "\(place) is an anonymous volume inside another mount; add '- \(mount.target)' to the service's volumes")
+      let slot = spec.mode == .global ? 0 : slot
+      add(volume, at: mount.target, of: spec, slot: slot, title: place, hasData: volume.mayHaveData)
     } else if let name = mount.volume, own?.source != name {
       findings.obstacles.append("\(place) is the volume \(name), \(remedy)")
-    } else if let path = mount.writtenPath, own?.source.realPath != path.realPath,
-      Mount(kind: .bind, source: path, target: mount.target).dataPath != nil
-    {
+    } else if let path = mount.dataPath, own?.source.realPath != path.realPath {
       findings.obstacles.append("\(place) is \(path), \(remedy)")
     }
   }
 
+  /// Plans the copy of an anonymous volume. Warren makes none inside another mount, so such a one must be empty.
   mutating func add(
-    _ volume: DockerVolume, at target: String, of spec: ServiceSpec, slot: Int, title: String, on node: NodeID? = nil
+    _ volume: DockerVolume, at target: String, of spec: ServiceSpec, slot: Int, title: String, hasData: Bool,
+    on node: NodeID? = nil
   ) {
+    if spec.task.container.covers(target) {
+      guard hasData else { return }
+      return findings.obstacles.append(
+        "\(title) is an anonymous volume inside another mount; add '- \(target)' to the service's volumes")
+    }
     var record = Warren_V1_CreateVolumeRequest()
     record.name = "\(spec.name).\(slot)-\(volume.name.prefix(12))"
     record.owner.serviceName = spec.name
@@ -281,7 +282,7 @@ struct ProjectPlan {
 }
 
 extension Warren_V1_Volume {
-  /// Whether a takeover made this volume from the given Docker volume. See `ProjectPlan.add(_:at:of:slot:title:)`.
+  /// Whether a takeover made this volume from the given Docker volume. `ProjectPlan` chooses the names.
   func isCopy(of volume: DockerVolume) -> Bool {
     hasOwner ? name.hasSuffix("-\(volume.name.prefix(12))") && volume.name.count == 64 : name == volume.name
   }

@@ -135,9 +135,7 @@ struct UndoDecision {
       containers.flatMap(\.mounts).map { ($0, nil) } + tasks.flatMap { task in task.mounts.map { ($0, task.nodeID) } }
     return mounts.filter(\.mount.isWritable).compactMap {
       mount, node -> (title: String, path: String?, node: NodeID?)? in
-      if let source = mount.writtenPath {
-        return Mount(kind: .bind, source: source, target: mount.target).dataPath.map { ($0, $0, node) }
-      }
+      if let path = mount.dataPath { return (path, path, node) }
       guard let volume = dockerVolume(mount.volume, on: node), let options = volume.options, !options.isEmpty,
         options["type"] != "tmpfs"
       else { return nil }

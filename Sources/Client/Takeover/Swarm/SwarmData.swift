@@ -94,13 +94,10 @@ struct SwarmData {
       for mount in task.mounts where mount.isAnonymous {
         guard let volume = state.volume(mount.name, on: task.nodeID) else { continue }
         let title = "\(mount.target) of \(spec.name)\(isGlobal ? "" : ".\(index + 1)") on \(task.node)"
-        if !spec.task.container.covers(mount.target) {
-          project.add(volume, at: mount.target, of: spec, slot: isGlobal ? 0 : index + 1, title: title, on: task.nodeID)
-          if !isGlobal { homes[spec.name, default: []].insert(task.nodeID) }
-        } else if !state.nodes(withDataIn: volume.name).isEmpty {
-          findings.obstacles.append(
-            "\(title) is an anonymous volume inside another mount; add '- \(mount.target)' to the service's volumes")
-        }
+        project.add(
+          volume, at: mount.target, of: spec, slot: isGlobal ? 0 : index + 1, title: title,
+          hasData: !state.nodes(withDataIn: volume.name).isEmpty, on: task.nodeID)
+        if !isGlobal, !spec.task.container.covers(mount.target) { homes[spec.name, default: []].insert(task.nodeID) }
       }
     }
     guard tasks.count > 1, tasks.contains(where: { $0.mounts.contains(where: \.isAnonymous) }) else { return }

@@ -28,12 +28,10 @@ struct SwarmPlan: Sendable {
   var images: [Image] = []
   /// The digests of the services' images, pulled or loaded.
   var digests: Set<String> = []
-  /// The images that the owner has loaded into Warren.
-  var loadedImages: Set<String> = []
   /// The external secrets and configs that Warren lacks, with their values.
   var secrets: [ObjectName: [UInt8]] = [:]
-  /// Those that it has.
-  var presentSecrets: Set<ObjectName> = []
+  /// The loaded images, secrets and configs that Warren has already, as the plan names them.
+  var present: Set<String> = []
   var paths: [Path] = []
   var sharedPaths: Set<String> = []
   /// For each service, constraints that place it in a dry run as its labels and its data will.
@@ -47,8 +45,8 @@ struct SwarmPlan: Sendable {
     }
     let access = Set(registries.values.flatMap(\.files).map(\.purpose)).sorted().map { "let the nodes use \($0)" }
     let pulls = images.map { "pull \($0.name) on \($0.nodes.sorted().map(\.rawValue).abridgedList)" }
-    let present = loadedImages.sorted().map { "image \($0)" } + presentSecrets.sorted().map(\.description)
-    return nodes + access + pulls + secrets.keys.sorted().map { "copy \($0)" } + present.map { "use Warren's \($0)" }
+    let copies = secrets.keys.sorted().map { "copy \($0)" }
+    return nodes + access + pulls + copies + present.sorted().map { "use Warren's \($0)" }
   }
 
   var stopLines: [String] {

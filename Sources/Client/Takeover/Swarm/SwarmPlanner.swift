@@ -220,7 +220,7 @@ struct SwarmPlanner {
     let loaded = inventory.copies(of: declared.image).filter(\.hasRecordedAt)
     if !loaded.isEmpty {
       plan.digests.formUnion(loaded.map(\.digest))
-      plan.loadedImages.insert(declared.image)
+      plan.present.insert("image \(declared.image)")
       return
     }
     let actual = state.service(declared.spec.name)
@@ -263,7 +263,7 @@ struct SwarmPlanner {
       let kind = external.kind == .secret ? ClusterSecret.Kind.secret : .config
       let name = ObjectName(kind, external.name)
       if try await site.client.allSecrets(kind, site.options.callOptions).contains(where: { $0.name == name.name }) {
-        plan.presentSecrets.insert(name)
+        plan.present.insert(name.description)
         guard !copiedSecrets.contains(name.name), try await value(of: name) != nil else { continue }
         findings.warnings.append(
           "Warren has \(name) already, and its value is used in place of Swarm's; "

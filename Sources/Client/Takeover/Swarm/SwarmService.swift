@@ -191,10 +191,3 @@ struct SwarmRecord: Codable, Sendable {
   /// The digests of the images that Swarm runs, on any node.
   var digests: Set<String> = []
 }
-
-extension DockerContainer.Mount {
-  /// The host's path, if the container writes data to it.
-  var dataPath: String? { isWritable ? hostPath : nil }
-  /// The host's path, unless it belongs to the system.
-  var hostPath: String? { type == "bind" ? Mount(kind: .bind, source: source ?? "/", target: target).dataPath : nil }
-}
