@@ -19,7 +19,7 @@ package struct Checkout: Sendable {
   var switchDirectory: String { "\(gitDirectory)/warren-switch" }
   /// For each stack that waits, the reasons that a pass has shown.
   var shownDirectory: String { "\(gitDirectory)/warren-shown" }
-  /// What a pass has replaced or deleted, and git does not hold.
+  /// Copies of the files that a pass has replaced or deleted, and that git does not hold.
   var keptDirectory: String { "\(gitDirectory)/warren-kept" }
 
   /// - Throws: unless `directory` is the top of a working tree that has its own `.git` directory.

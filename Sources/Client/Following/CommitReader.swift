@@ -26,7 +26,7 @@ final class CommitReader {
     committed = tree.overlay(changing: Set(tree.tracked.keys).union(tree.pending.keys), from: export)
   }
 
-  /// What a deploy by hand would record of the live files, as far as they can be read without the stack's wrapper.
+  /// The source that a deploy by hand would record, as far as the live files can be read without the stack's wrapper.
   static func baseline(of stack: FollowSite.Stack) -> StackSource {
     var source = stack.source
     let note = { (path: String) throws -> [UInt8]? in

@@ -4,9 +4,9 @@ import Foundation
 import Manifests
 import ProgramSupport
 
-/// What a pass asks of the process that deploys one stack. That process runs under the stack's wrapper.
+/// A pass's request to the process that deploys one stack. That process runs under the stack's wrapper.
 struct FollowJob: Codable {
-  /// What a stack was judged with, for its deploy.
+  /// The images and the rehearsal with which a stack passed its checks. Its deploy uses them.
   struct Judgement: Codable {
     var images: [String: String]
     var rehearsal: String?

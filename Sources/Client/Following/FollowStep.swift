@@ -30,7 +30,7 @@ enum FollowStep: Equatable {
     /// Whether the owner has asked for this stack, with `--deploy` or `--retry`.
     var isRequested = false
     var now = Timestamp(seconds: 0)
-    /// Who else can write one of its Compose files, or a file of its wrapper.
+    /// A message that says who else can write one of the stack's Compose files, or a file of its wrapper.
     var writeProblem: String?
   }
 

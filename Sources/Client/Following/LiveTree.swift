@@ -33,7 +33,7 @@ struct LiveTree {
   let git: Git
   /// The commit's entries.
   let tracked: [String: Git.Entry]
-  /// What has to change for the checkout to have the commit's files.
+  /// The changes that would give the checkout the commit's files, by path.
   private(set) var pending: [String: Change] = [:]
   /// The paths of which the owner has staged a version that no remote has had.
   private(set) var drafts: Set<String> = []
@@ -43,7 +43,7 @@ struct LiveTree {
     tracked = try await git.entries(at: target.id)
     var live = try await git.stagedEntries()
     if live == tracked { return }
-    // What the owner has staged and never pushed is an edit of the version in HEAD.
+    // A file that the owner has staged and never pushed counts as an edit of the version in HEAD.
     let head = try await git.entries(at: "HEAD")
     let staged = live.filter { $0.value != head[$0.key] && $0.value != tracked[$0.key] }
     let committed = staged.isEmpty ? [] : try await git.committedObjects(of: staged.keys)

@@ -5,7 +5,7 @@ import Foundation
 import Manifests
 import WarrenAPI
 
-/// What a commit changes in one stack's live files, and the checks that precede that.
+/// A commit's changes to one stack's live files, and the checks that precede them.
 struct StackChange {
   private static let lfsPointer = Data("version https://git-lfs.github.com/spec/".utf8)
 

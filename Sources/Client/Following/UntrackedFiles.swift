@@ -8,7 +8,7 @@ import ProgramSupport
 struct UntrackedFiles {
   let tree: LiveTree
   let export: String
-  /// What no build gets: mounted paths, the files that stacks read, and all that a container could have written.
+  /// The paths that no build gets: mounts, the files that stacks read, and all that a container could have written.
   let withheld: [String]
 
   /// - Parameter directory: a directory of the commit, by its path in the checkout.

@@ -18,10 +18,11 @@ struct DockerProject {
   func withoutSwarm(isInSwarm: Bool) -> DockerProject {
     var rest = server
     rest.containers.removeAll { $0.swarmStack != nil }
-    let mounted = [rest, server].map { Set($0.containers.flatMap(\.mounts).compactMap(\.volume)) }
+    let mountedByOthers = Set(rest.containers.flatMap(\.mounts).compactMap(\.volume))
+    let mounted = Set(server.containers.flatMap(\.mounts).compactMap(\.volume))
     rest.volumes.removeAll { volume in
-      if mounted[0].contains(volume.name) || volume.labels?[ServiceSpec.projectLabel] != nil { return false }
-      return isInSwarm || mounted[1].contains(volume.name) || volume.labels?[ServiceSpec.stackLabel] != nil
+      if mountedByOthers.contains(volume.name) || volume.labels?[ServiceSpec.projectLabel] != nil { return false }
+      return isInSwarm || mounted.contains(volume.name) || volume.labels?[ServiceSpec.stackLabel] != nil
     }
     return DockerProject(name: name, documents: documents, server: rest)
   }

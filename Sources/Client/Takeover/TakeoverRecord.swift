@@ -71,7 +71,7 @@ package struct TakeoverRecord: Codable, Sendable {
   var name: String { stacks.first ?? "" }
   var undoCommand: String { "warren takeover --undo \(swarm == nil ? "" : "--swarm ")\(name)" }
   var resumeCommand: String { swarm?.command ?? "warren takeover \(name)" }
-  /// What the stacks come from, for messages.
+  /// The name of the system that the stacks come from, for messages.
   package var origin: String { swarm == nil ? "Docker" : "Swarm" }
 
   /// The containers grouped by rank, in the order in which they start.

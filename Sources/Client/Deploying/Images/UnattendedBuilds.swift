@@ -5,7 +5,7 @@ import OCI
 package import WarrenAPI
 import WarrenProto
 
-/// What a user needs in order to build without a login session, as from a timer or cron.
+/// Checks that a user can build without a login session, as from a timer or cron.
 package enum UnattendedBuilds {
   /// Says what the user lacks, if one of the stacks runs a build. It runs no builder, so root may ask for any user.
   package static func obstacles(
@@ -26,7 +26,8 @@ package enum UnattendedBuilds {
 
   private static func obstacles(for user: String) async throws -> [String] {
     guard let entry = getpwnam(user)?.pointee else { return [] }
-    let (id, home) = (entry.pw_uid, String(cString: entry.pw_dir))
+    let id = entry.pw_uid
+    let home = String(cString: entry.pw_dir)
     let groups = String(decoding: try await LocalProgram.output("id", ["-nG", user], to: "list groups"), as: UTF8.self)
     if id == 0 || groups.split(whereSeparator: \.isWhitespace).contains("docker"), await DockerTool().answers() {
       return []

@@ -12,7 +12,7 @@ struct Swarm: Sendable {
   struct Member: Sendable {
     let node: ClusterNode
     let docker: DockerClient
-    /// What `docker info` prints.
+    /// The output of `docker info`.
     let info: DockerObject
 
     var swarmID: String { info["Swarm"]["NodeID"].text }
@@ -116,7 +116,7 @@ struct SwarmState: Sendable {
   let swarm: Swarm
   var services: [SwarmService]
   var nodes: [DockerObject] = []
-  /// By id.
+  /// Docker's networks, by id.
   var networks: [String: DockerObject] = [:]
   var containers: [NodeID: [DockerContainer]] = [:]
   var volumes: [NodeID: [DockerVolume]] = [:]
@@ -141,7 +141,7 @@ struct SwarmState: Sendable {
       .filter { !["host", "bridge"].contains($0) }
   }
 
-  /// What the service would no longer share with a service that stays in Swarm.
+  /// The networks and volumes that the service could no longer share with a service that stays in Swarm.
   func resources(of service: SwarmService) -> Set<String> {
     let volumes = service.container["Mounts"].items.filter {
       $0["Type"].text == "volume" && !$0["Source"].text.isEmpty

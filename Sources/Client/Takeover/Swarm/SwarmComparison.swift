@@ -35,7 +35,8 @@ struct SwarmComparison {
   }
 
   private var differingKeys: [String] {
-    let (own, theirs) = (task.container, actual.container)
+    let own = task.container
+    let theirs = actual.container
     let capabilities = { (names: [String]) in
       Set(names.map { $0.uppercased().trimmingPrefix("CAP_") }).sorted().map(String.init)
     }
@@ -88,7 +89,8 @@ struct SwarmComparison {
     let theirs = actual.container["Mounts"].items.filter { !sockets.contains($0["Target"].text.normalisedPath) }
     var targets: [String] = []
     for mount in theirs {
-      let (source, target) = (mount["Source"].text, mount["Target"].text.normalisedPath)
+      let source = mount["Source"].text
+      let target = mount["Target"].text.normalisedPath
       let own = task.container.mount(at: target)
       let isVolume = mount["Type"].text == "volume"
       // An undo mounts an anonymous volume by its name.

@@ -46,7 +46,7 @@ struct SwarmControl {
     }
   }
 
-  /// What Swarm still has to do on the node, or nil.
+  /// The next step that Swarm still has to take on the node, such as `stop web`; nil if none is left.
   private func leftover(of services: [SwarmService], on member: Swarm.Member) async throws -> String? {
     let format = #"{{.Label "com.docker.swarm.service.name"}}"#
     let running = try await member.docker.lines(["ps", "--format", format], to: "list Docker's containers")

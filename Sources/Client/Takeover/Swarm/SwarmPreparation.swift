@@ -46,7 +46,10 @@ struct SwarmPreparation {
       for service in image.services where name != image.name { pinned[service] = name }
     }
     for (node, labels) in plan.labels where !labels.isEmpty {
-      let request = Warren_V1_UpdateNodeRequest.with { ($0.id, $0.labels) = (node.rawValue, labels) }
+      let request = Warren_V1_UpdateNodeRequest.with {
+        $0.id = node.rawValue
+        $0.labels = labels
+      }
       _ = try await client.call { try await $0.updateNode(request, options: options) }
     }
     for (secret, value) in plan.secrets {
@@ -118,7 +121,10 @@ struct SwarmPreparation {
 
   /// - Returns: the image's digest.
   private func pull(_ name: String, on node: NodeID) async throws -> String? {
-    let request = Warren_V1_PullImageRequest.with { ($0.reference, $0.nodeID) = (name, node.rawValue) }
+    let request = Warren_V1_PullImageRequest.with {
+      $0.reference = name
+      $0.nodeID = node.rawValue
+    }
     return try await client.stream { stub in
       try await stub.pullImage(request, options: site.options.streamOptions) { response in
         try await response.messages.reduce(String?.none) { $1.hasImage ? $1.image.digest : $0 }

@@ -166,7 +166,7 @@ struct SwarmSpec: Codable, Equatable, Sendable {
   }
 }
 
-/// What a takeover from Swarm records in addition.
+/// The part of a takeover's record that only Swarm needs.
 struct SwarmRecord: Codable, Sendable {
   struct Volume: Codable, Equatable, Sendable {
     let name: String

@@ -34,7 +34,7 @@ package struct DataSurvey: Sendable {
   /// Creates an empty survey. With an empty survey, `DataPlan` skips every decision that depends on disk contents.
   package init() {}
 
-  /// What Docker has on the nodes that were asked about it.
+  /// The reports about Docker, from the nodes that were asked for one.
   package var docker: [NodeID: NodeData.Docker] { nodes.compactMapValues(\.docker) }
 
   /// The state of the path on the node, or nil if the node did not report it.

@@ -4,7 +4,7 @@ import Testing
 @testable import Deploying
 @testable import Manifests
 
-/// What a file of Swarm means in Warren.
+/// The notes and warnings about files that mean something else in Warren than on Swarm.
 struct SwarmMeaningTests {
   private func read(_ keys: String, image: String = "box") throws -> DocumentSet {
     let source = DocumentSource(name: "stack.yml", directory: "/", text: "services: {a: {image: \(image), \(keys)}}")

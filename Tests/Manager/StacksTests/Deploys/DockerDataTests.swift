@@ -137,7 +137,8 @@ import WarrenProto
     func from(_ machine: String, _ directory: String) -> (inout Warren_V1_ApplyServicesRequest) -> Void {
       {
         $0.intent.files.files = [.with { $0.path = "compose.yaml" }]
-        ($0.intent.files.machine, $0.intent.files.directory) = (machine, directory)
+        $0.intent.files.machine = machine
+        $0.intent.files.directory = directory
       }
     }
     try deploy(from("a", "/a"))
