@@ -217,8 +217,10 @@ struct SwarmPlanner {
     async throws
   {
     // The owner has loaded it, so no registry has to know it.
-    if inventory.copies(of: declared.image).contains(where: \.hasRecordedAt) {
-      plan.loadedImages.insert(declared.image)
+    let loaded = inventory.copies(of: declared.image).filter(\.hasRecordedAt)
+    if !loaded.isEmpty {
+      plan.digests.formUnion(loaded.map(\.digest))
+      plan.present.insert("image \(declared.image)")
       return
     }
     let actual = state.service(declared.spec.name)
@@ -232,6 +234,7 @@ struct SwarmPlanner {
           "\(declared.image) came from no registry; \(Self.advice(toLoad: declared.image, from: task.nodeID))")
       }
     }
+    if let digest { plan.digests.insert(digest) }
     var image =
       plan.images.first { $0.name == declared.image && $0.digest == digest }
       ?? .init(name: declared.image, digest: digest)
@@ -260,7 +263,7 @@ struct SwarmPlanner {
       let kind = external.kind == .secret ? ClusterSecret.Kind.secret : .config
       let name = ObjectName(kind, external.name)
       if try await site.client.allSecrets(kind, site.options.callOptions).contains(where: { $0.name == name.name }) {
-        plan.presentSecrets.insert(name)
+        plan.present.insert(name.description)
         guard !copiedSecrets.contains(name.name), try await value(of: name) != nil else { continue }
         findings.warnings.append(
           "Warren has \(name) already, and its value is used in place of Swarm's; "

@@ -166,7 +166,7 @@ struct SwarmSpec: Codable, Equatable, Sendable {
   }
 }
 
-/// What a takeover from Swarm records in addition.
+/// The part of a takeover's record that only Swarm needs.
 struct SwarmRecord: Codable, Sendable {
   struct Volume: Codable, Equatable, Sendable {
     let name: String
@@ -188,11 +188,6 @@ struct SwarmRecord: Codable, Sendable {
   var secrets: [Secret] = []
   /// The image of each service whose tag no longer means what Swarm runs.
   var images: [String: String] = [:]
-}
-
-extension DockerContainer.Mount {
-  /// The host's path, if the container writes data to it.
-  var dataPath: String? { isWritable ? hostPath : nil }
-  /// The host's path, unless it belongs to the system.
-  var hostPath: String? { type == "bind" ? Mount(kind: .bind, source: source ?? "/", target: target).dataPath : nil }
+  /// The digests of the images that Swarm runs, on any node.
+  var digests: Set<String> = []
 }

@@ -13,6 +13,11 @@ swarm_service() {
   echo "  $1: {image: 'laptop:5000/box:1', stop_grace_period: 0s, $2, deploy: {endpoint_mode: dnsrr${3:+, $3}}}"
 }
 on_node() { echo "placement: {constraints: ['node.hostname == $1']}"; }
+# make_nodes AVAILABILITY HOST...
+make_nodes() {
+  local host
+  for host in "${@:2}"; do swarm node update --availability "$1" "$host" >/dev/null; done
+}
 
 echo "  -- joining"
 { echo services: && swarm_service ui 'ports: [{target: 80, published: 8080, mode: host}]' 'mode: global'; } >"$STACKS/ui.yml"
@@ -44,18 +49,25 @@ copy=$(grep -o "ssh h2 [^']*" <<<"$last_output")
 check "the error's command copies the volume" on laptop env "PATH=$MACHINE/laptop/bin:${WARREN%/*}:$PATH" "HOME=$MACHINE/laptop" \
   sh -c "${copy/ssh h2/ssh root@h2}"
 check "the deploy then has the data" eval 'owner stack deploy -c old.yml old && says rows owner service exec old_db -- cat /data/file'
+on h3 sh -c 'echo more >"$(docker volume inspect -f "{{.Mountpoint}}" "$(docker volume create old_more)")/file"'
+sed -i 's|"data:/data"|&, "more:/more"|; s|{data: }|{data: , more: }|' "$STACKS/old.yml"
+check "a deploy that adds a volume is refused too" refuses 1 'old_more would start empty, and Docker has its data on node h3' \
+  owner stack deploy -c old.yml old
 
 echo "  -- between two restarts"
 {
   echo services:
   swarm_service volume 'volumes: ["data:/data"]' 'restart_policy: {delay: 1h}'
   swarm_service path 'volumes: ["/srv/loop:/data"]' 'restart_policy: {delay: 1h}'
-  swarm_service reader 'volumes: ["/srv/loop:/data:ro"]'
+  swarm_service reader 'volumes: ["/srv/loop:/data:ro"], secrets: [token]'
   echo 'volumes: {data: }'
+  echo 'secrets: {token: {external: true}}'
 } >"$STACKS/loop.yml"
+echo swarm | swarm secret create token - >/dev/null
+echo warren | owner secret create token - >/dev/null
 for host in h1 h2 h3; do on "$host" mkdir /srv/loop; done
 # With both on one node, Swarm would spread them at the undo.
-for host in h1 h3; do swarm node update --availability pause "$host" >/dev/null; done
+make_nodes pause h1 h3
 swarm_deploy loop
 for name in volume path; do
   eventually 60 swarm_runs "loop_$name" 1
@@ -63,13 +75,36 @@ for name in volume path; do
   on h2 sh -c 'docker kill "$(docker ps -qf "name=$0")"' "loop_$name" >/dev/null
   eventually 60 swarm_runs "loop_$name" 0
 done
-for host in h1 h3; do swarm node update --availability active "$host" >/dev/null; done
+make_nodes active h1 h3
 check "the takeover warns of a path that is only read" says 'loop_reader reads /srv/loop from the disk of h2' \
   owner takeover --swarm loop -c loop.yml
+check "and of a secret that Warren has too" grep -F "Warren has secret token already" <<<"$last_output"
 check "the undo" owner takeover --undo --swarm loop
+check "leaves Warren's own secret" says '"token"' owner secret list -o json
 for name in volume path; do
   check "starts the service beside its $name" eventually 30 says "$name" in_task "loop_$name" cat /data/file
 done
+
+echo "  -- scaled to 0"
+{ echo services: && swarm_service db 'volumes: ["data:/data"]' && echo 'volumes: {data: }'; } >"$STACKS/idle.yml"
+make_nodes pause h1 h3
+swarm_deploy idle
+eventually 60 swarm_runs idle_db 1
+in_task idle_db sh -c 'echo old >/data/file'
+swarm service scale --detach idle_db=0 >/dev/null
+eventually 60 eval 'equal "$(on h2 docker ps -aqf name=idle_db)" ""'
+make_nodes active h1 h3
+require "a takeover" owner takeover --swarm idle -c idle.yml
+check "the service starts in Warren, and writes" \
+  eval 'owner service start idle_db && owner service exec idle_db -- sh -c "echo new >>/data/file" </dev/null'
+check "the undo says where its data is" says 'idle_db has no task, and its data is on h2' owner takeover --undo --swarm idle
+require "another takeover" owner takeover --swarm idle -c idle.yml
+make_nodes pause h2
+swarm_deploy idle
+require "a deploy to Swarm starts it on another node" eventually 60 swarm_runs idle_db 1
+make_nodes active h2
+check "the undo" owner takeover --undo --swarm idle --keep warren
+check "starts it beside its data" eventually 30 eval 'equal "$(in_task idle_db cat /data/file | xargs)" "old new"'
 
 echo "  -- refusals"
 echo key | swarm secret create key - >/dev/null
@@ -116,9 +151,10 @@ check "another volume" refuses 1 '/data of Swarm'\''s app_log is log-' take --ac
 check "none has changed Swarm" swarm_has_all
 
 echo "  -- failures"
-stack 'healthcheck: {test: [CMD, absent], interval: 1s, retries: 1}' >"$STACKS/app.yml"
+stack 'healthcheck: {test: "true >/data/written; exit 1", interval: 1s, retries: 1}' >"$STACKS/app.yml"
 check "a service that fails in Warren" refuses 1 "is undone; Swarm's services run as before" take
 check "leaves each replica with its own data" swarm_has_all
+check "and with what it wrote in Warren" says /data/written eval 'for slot in {1..5}; do in_slot $slot sh -c "echo /data/*"; done'
 stack >"$STACKS/app.yml"
 check "Ctrl-C after the stop" interrupt_at "Swarm's containers stopped" INT takeover --swarm app -c app.yml
 check "is undone" grep "is undone; Swarm's services run as before" "$MACHINE/takeover.log"
@@ -128,8 +164,16 @@ check "is undone on request" says 'Returned to Swarm' owner takeover --undo app
 check "with all data" swarm_has_all
 check "a kill after the stop" interrupt_at "Swarm's containers stopped" KILL takeover --swarm app -c app.yml
 check "is a condition" eventually 20 reports takeover-unfinished
+check "a deploy does not send the owner to a node" refuses 1 'on the machine where it began' owner stack deploy -c app.yml app
 check "is undone on request" says "Swarm's services run as before" owner takeover --undo app
 check "with all data" swarm_has_all
+stack 'healthcheck: {test: [CMD, absent], start_period: 1h}' >"$STACKS/app.yml"
+check "a kill during the deploy" interrupt_at 'Service created' KILL takeover --swarm app -c app.yml
+MODE=b stack >"$STACKS/app.yml"
+check "a resume that is refused names the way back" refuses 1 "'warren takeover --undo --swarm app' goes back" take
+check "which works" says "Swarm's services run as before" owner takeover --undo --swarm app
+check "with all data" swarm_has_all
+stack >"$STACKS/app.yml"
 
 echo "  -- both sides run"
 require "a takeover" take
