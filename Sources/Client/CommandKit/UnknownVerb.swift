@@ -1,6 +1,5 @@
 package import ArgumentParser
 package import ClusterModel
-import Manifests
 
 /// Builds the error for an unknown subcommand.
 package enum UnknownVerb {

@@ -62,6 +62,7 @@ struct EntranceForecast {
       effect.reason = "without \(loss.node), the managers have no quorum"
     } else if old != new {
       effect.reason = "it is then at \(new), where a browser has to log in again"
+      effect.advice = "point one name at all managers, and run: warren dashboard enable --host NAME"
     }
     return effect
   }

@@ -102,7 +102,8 @@ package struct APIServer: Service {
         origin: origin, node: node, trust: trust, audit: audit, uses: ContextUses(audit.store), now: now, uptime: uptime
       ) { [log] in _ = try await log.readBarrier() }
       let clock = ClockInterceptor(origin: origin, overview: overview, now: now)
-      let chain: [any ServerInterceptor] = [observer, clock, access] + interceptors + [audit]
+      let names = NearNameInterceptor(store: audit.store)
+      let chain: [any ServerInterceptor] = [observer, clock, access] + interceptors + [names, audit]
       return GRPCServer(transport: transport, services: services, interceptors: chain)
     }
     let address = network?.firstPort?.name ?? network?.listener.name ?? "none"

@@ -37,7 +37,7 @@ extension ManagerAPI {
       return ""
     }
     let view = store.view
-    let services = try names.map { Self.answer(try view.findService($0), in: view, isListed: true) }
+    let services = try names.map { serviceAnswer(try view.findService($0), in: view, isListed: true) }
     return .with { $0.services = services }
   }
 }

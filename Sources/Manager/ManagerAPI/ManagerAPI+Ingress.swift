@@ -19,7 +19,7 @@ extension ManagerAPI {
     let view = store.view
     return .with {
       if let settings = view.ingressSettings { $0.settings = settings.wire }
-      if let proxy = view.ingressProxy { $0.proxy = Self.answer(proxy, in: view, isListed: true) }
+      if let proxy = view.ingressProxy { $0.proxy = serviceAnswer(proxy, in: view, isListed: true) }
       $0.findings = findings.map(\.wire)
       $0.addressWarnings = choice?.warnings ?? []
     }
@@ -45,7 +45,7 @@ extension ManagerAPI {
     }
     return try .with {
       if let settings = view.ingressSettings { $0.settings = settings.wire }
-      if let proxy = view.ingressProxy { $0.proxy = Self.answer(proxy, in: view, isListed: true) }
+      if let proxy = view.ingressProxy { $0.proxy = serviceAnswer(proxy, in: view, isListed: true) }
       $0.composeFile = try IngressStack.composeFile(of: view.ingressProxy?.spec)
       $0.problems = view.ingressProblems
       $0.problems += AddressConditions.addressProblems(now: store.now(), in: view)

@@ -23,7 +23,7 @@ extension ManagerAPI {
     return .with {
       $0.moves = moves
       $0.heldBack = heldBack
-      $0.services = moving.map { Self.answer($0, in: view, isListed: true) }
+      $0.services = moving.map { serviceAnswer($0, in: view, isListed: true) }
       $0.automatic = view.cluster?.rebalancesAutomatically == true
     }
   }

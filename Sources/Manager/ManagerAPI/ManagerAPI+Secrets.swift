@@ -61,7 +61,7 @@ extension ManagerAPI {
     }
     return .with {
       $0.secret = secret
-      if request.hasData { $0.services = rolling.map { Self.answer($0, in: view, isListed: true) } }
+      if request.hasData { $0.services = rolling.map { serviceAnswer($0, in: view, isListed: true) } }
     }
   }
 

@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import Conditions
 import DataRules
 package import GRPCCore
 import Ingress
@@ -34,11 +35,12 @@ extension ManagerAPI {
       try FixedAddressRules.check(of: service, in: transaction.view)
       try transaction.remember("CreateService", requestID: request.requestID, object: id.rawValue)
       let data = try dataPlan(survey, localNode: request.localNodeID).apply(to: [id], in: &transaction)
-      return (service, data + (try IngressRules.claimHosts(of: [id], in: &transaction)))
+      let pause = RollbackLimits.pause(by: service.spec, in: transaction.view)
+      return (service, data + pause + (try IngressRules.claimHosts(of: [id], in: &transaction)))
     }
     let view = store.view
     return .with {
-      $0.service = Self.answer(view.service(made.id) ?? made, in: view)
+      $0.service = serviceAnswer(view.service(made.id) ?? made, in: view)
       $0.findings = (findings + yields).map(\.wire)
     }
   }
@@ -69,7 +71,7 @@ extension ManagerAPI {
     }
     let view = store.view
     return .with {
-      $0.service = Self.answer(view.service(changed.id) ?? changed, in: view)
+      $0.service = serviceAnswer(view.service(changed.id) ?? changed, in: view)
       $0.findings = (findings + yields).map(\.wire)
       if let previousReplicas { $0.previousReplicas = UInt32(clamping: previousReplicas) }
     }
@@ -113,7 +115,7 @@ extension ManagerAPI {
     }
     let view = store.view
     return .with {
-      $0.service = Self.answer(view.service(changed.id) ?? changed, in: view)
+      $0.service = serviceAnswer(view.service(changed.id) ?? changed, in: view)
       $0.findings = findings.map(\.wire)
     }
   }
@@ -143,7 +145,7 @@ extension ManagerAPI {
     let view = try await currentView()
     let service = try view.findService(request.id)
     return .with {
-      $0.service = Self.answer(service, in: view)
+      $0.service = serviceAnswer(service, in: view)
       $0.tally = $0.service.tally
     }
   }
@@ -155,7 +157,7 @@ extension ManagerAPI {
     let services = request.stack.isEmpty ? Array(view.services) : view.services(ofStack: request.stack)
     // Page by id, because a name may pass to another service during the listing.
     let (page, next) = try Pager(request.page).page(
-      services, by: \.id.rawValue, wire: { Self.answer($0, in: view, isListed: true) })
+      services, by: \.id.rawValue, wire: { serviceAnswer($0, in: view, isListed: true) })
     return .with {
       $0.services = page
       for service in page { $0.tallies[service.id] = service.tally }
@@ -173,19 +175,28 @@ extension ManagerAPI {
   }
 
   /// The service as the API shows it, with its task counts and other derived fields.
-  static func answer(_ service: ClusterService, in view: StoreView, isListed: Bool = false) -> Warren_V1_Service {
+  func serviceAnswer(_ service: ClusterService, in view: StoreView, isListed: Bool = false) -> Warren_V1_Service {
     let (running, desired) = view.tally(of: service)
     var answer = service.wire
     // A list omits the revisions, whose ten templates would make each entry ten times as large.
     if isListed { answer.revisions = [] }
-    answer.pins.merge(pathNodes(of: service, in: view)) { pin, _ in pin }
+    answer.pins.merge(Self.pathNodes(of: service, in: view)) { pin, _ in pin }
     answer.waitingFor = StartGate.blockers(of: service, in: view)
-    if let check = view.imageCheck(of: service) { answer.imageCheck = check.wire }
+    if let check = view.imageCheck(of: service) {
+      answer.imageCheck = check.wire
+      // An image that came by `pull` and `up`, and was rolled back, is known only from the revisions.
+      let tried = check.triedDigests + service.imageDigests.values
+      answer.newImageTried = check.newSince != nil && tried.contains(check.tagDigest)
+    }
     answer.state = .init(of: service, in: view)
+    let wanted = view.wantedTasks(of: service)
+    let now = store.now()
     answer.tally = .with {
       $0.running = UInt32(clamping: running)
       $0.desired = UInt32(clamping: desired)
       $0.updated = UInt32(clamping: view.updated(of: service))
+      $0.unknown = UInt32(clamping: wanted.count(where: view.isStateUnknown))
+      $0.crashing = UInt32(clamping: wanted.count { $0.isInCrashLoop(at: now) && !view.isOnDownNode($0) })
     }
     return answer
   }

@@ -34,7 +34,7 @@ extension ManagerAPI {
     }
     let view = store.view
     var answer = outcome.report
-    answer.services = outcome.services.map { Self.answer(view.service($0.id) ?? $0, in: view, isListed: true) }
+    answer.services = outcome.services.map { serviceAnswer(view.service($0.id) ?? $0, in: view, isListed: true) }
     answer.operationID = outcome.operation?.rawValue ?? ""
     if !request.rehearsalID.isEmpty {
       answer.updateID = StackUpdates.watcher(ofRehearsal: request.rehearsalID).rawValue
@@ -54,7 +54,7 @@ extension ManagerAPI {
     }
     let view = store.view
     return .with {
-      $0.services = outcome.services.map { Self.answer(view.service($0.id) ?? $0, in: view, isListed: true) }
+      $0.services = outcome.services.map { serviceAnswer(view.service($0.id) ?? $0, in: view, isListed: true) }
       $0.findings = outcome.report.findings + RollbackLimits.findings(ofStack: request.name, in: view).map(\.wire)
       $0.operationID = outcome.operation?.rawValue ?? ""
       if let deploy = view.stack(request.name).flatMap(view.currentDeploy) { $0.deploy = Self.answer(deploy) }
@@ -70,7 +70,8 @@ extension ManagerAPI {
     return .with {
       $0.stack = stack.wire
       $0.stack.sealedFiles = .init()
-      $0.commit = StackSources.commit(of: stack, in: view)
+      $0.summary = Followers.summary(of: stack, in: view)
+      $0.commit = $0.summary.commit
       for record in view.volumes where record.origin?.project == stack.name {
         if let path = record.origin?.path, !path.isEmpty { $0.stack.dataPlaces[path] = record.placeText }
       }
@@ -111,7 +112,7 @@ extension ManagerAPI {
     let (deploy, outcome, transaction) = try await dryRun(requested)
     var answer = try report(on: deploy, outcome, yields: yields, in: transaction)
     let view = transaction.view
-    answer.services = outcome.services.compactMap(view.service).map { Self.answer($0, in: view, isListed: true) }
+    answer.services = outcome.services.compactMap(view.service).map { serviceAnswer($0, in: view, isListed: true) }
     answer.gaps = gaps(openedFor: outcome.services, before: transaction.base, after: view)
     return answer
   }

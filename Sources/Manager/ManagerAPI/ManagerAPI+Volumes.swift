@@ -41,7 +41,7 @@ extension ManagerAPI {
     }
     let inventory = await VolumeInventory.volumes(
       on: view.nodes.filter { $0.id == volume.nodeID }, data: volume.dataID, withSizes: true, copier)
-    let answer = Self.answer(volume, VolumeUsage.volumeKeepers(in: view), inventory).withLastBackup(in: view)
+    let answer = Self.answer(volume, VolumeUsage.volumeKeepers(in: view), inventory).withState(in: view)
     return .with { $0.volume = answer.withStandby(among: standbys) }
   }
 
@@ -60,7 +60,7 @@ extension ManagerAPI {
     }
     let users = VolumeUsage.volumeKeepers(in: view)
     let standbys = standbys
-    let known = records.map { Self.answer($0, users, inventory).withLastBackup(in: view).withStandby(among: standbys) }
+    let known = records.map { Self.answer($0, users, inventory).withState(in: view).withStandby(among: standbys) }
     let unknown = inventory.unknown(in: store.view).map { answer($0, isUnknown: true) }
     return try page(request.page, of: known + unknown, notes: inventory.notes)
   }
@@ -202,8 +202,9 @@ extension Warren_V1_Volume {
     return answer
   }
 
-  fileprivate func withLastBackup(in view: StoreView) -> Self {
+  fileprivate func withState(in view: StoreView) -> Self {
     var answer = self
+    answer.nodeDown = view.node(NodeID(nodeID))?.state == .down
     if let time = view.lastBackup(of: VolumeID(id)) { answer.lastBackupAt = time.wire }
     return answer
   }
@@ -237,6 +238,8 @@ extension ClusterTask {
       task[keyPath: list] = self[keyPath: list].filter { $0.target != data.target } + [data]
     }
     for (index, binding) in task.volumes.enumerated() { task.volumes[index].options = binding.options.withoutPasswords }
-    return task.wire
+    var answer = task.wire
+    answer.nodeDown = view.isStateUnknown(self)
+    return answer
   }
 }

@@ -16,6 +16,9 @@ extension StoreView {
     return (Set(running.map { Place(slot: $0.slot, node: $0.slot == 0 ? $0.nodeID : nil) }).count, desired)
   }
 
+  /// Whether the task had not ended when its node went down, so that nobody knows whether it still runs.
+  func isStateUnknown(_ task: ClusterTask) -> Bool { isOnDownNode(task) && !task.status.state.isTerminal }
+
   /// Counts the tasks at the service's current revision. After a rollout, a task must have passed the `monitor` period.
   func updated(of service: ClusterService) -> Int {
     let wanted = wantedTasks(of: service).filter { $0.revision == service.revision }

@@ -24,6 +24,7 @@ import Testing
     try site.pass(170)
     #expect(site.kinds == ["crash-loop"])
     #expect(site.conditions.first?.since == start + .seconds(90))
+    #expect(site.conditions.first?.actions.map(\.kind) == [.logs])
     try site.pass(12)
     #expect(site.kinds.isEmpty)
   }

@@ -31,8 +31,8 @@ enum SocketDiagnosis {
     case .missing:
       WarrenError(
         .unavailable,
-        "no manager runs here; there is no socket \(path); on a worker or elsewhere name a manager with "
-          + "--manager or --context, resume this node with 'warren start', or start one with: warren cluster init")
+        "no manager runs here (there is no socket \(path)); start one with 'warren cluster init', "
+          + "or name one with --context or --manager")
     case .forbidden:
       WarrenError(
         .permissionDenied,

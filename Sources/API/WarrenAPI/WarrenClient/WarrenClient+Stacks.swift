@@ -35,8 +35,9 @@ extension WarrenClient {
   /// - Throws: `notFound` if the stack has no services.
   package func services(ofStack name: String, _ options: CallOptions) async throws -> [Warren_V1_Service] {
     let services = try await allServices(stack: name, options)
-    if services.isEmpty { throw WarrenError(.notFound, "there is no stack \(name); see: warren stack list") }
-    return services
+    guard services.isEmpty else { return services }
+    throw WarrenError(missing: .stack(name), "there is no stack \(name)", see: "warren stack list")
+      .suggesting(Set(try await allServices(options).compactMap(\.stack)), for: name)
   }
 }
 

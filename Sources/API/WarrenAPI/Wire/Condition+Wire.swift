@@ -12,12 +12,28 @@ extension ConditionSubject {
   }
 }
 
+extension SuggestedAction {
+  /// Nil for a kind that only a newer version knows.
+  init?(wire: Warren_V1_SuggestedAction) {
+    guard let kind = Kind(rawValue: wire.kind) else { return nil }
+    self.init(kind, wire.target, isWholeStep: wire.wholeStep)
+  }
+
+  package var wire: Warren_V1_SuggestedAction {
+    .with {
+      $0.kind = kind.rawValue
+      $0.target = target
+      $0.wholeStep = isWholeStep
+    }
+  }
+}
+
 extension Condition {
   package init(wire: Warren_V1_Condition) throws(WarrenError) {
     self.init(
       wire.kind, try Severity(wire: wire.severity, field: "Condition.severity"),
       ConditionSubject(wire: wire.subject), since: Timestamp(wire: wire.since), summary: wire.summary,
-      nextStep: wire.nextStep)
+      nextStep: wire.nextStep, actions: wire.actions.compactMap(SuggestedAction.init(wire:)))
     id = wire.id
     detail = wire.detail
     nodes = wire.nodes.map { NodeID($0) }
@@ -35,6 +51,7 @@ extension Condition {
       $0.since = since.wire
       $0.summary = summary
       $0.nextStep = nextStep
+      $0.actions = actions.map(\.wire)
       $0.detail = detail
       $0.nodes = nodes.map(\.rawValue)
       $0.services = services

@@ -186,12 +186,35 @@ package nonisolated struct Warren_V1_Condition: Sendable {
 
   package var silenced: Bool = false
 
+  /// in answers of the API only, never stored
+  package var actions: [Warren_V1_SuggestedAction] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _subject: Warren_V1_ConditionSubject? = nil
   fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// A part of a next_step that a program can offer as a button.
+package nonisolated struct Warren_V1_SuggestedAction: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// "logs", "tasks", "charts", "start" or "restart" of a service, "update" of a stack, or "backup" of all data.
+  /// Later versions add kinds.
+  package var kind: String = String()
+
+  package var target: String = String()
+
+  /// next_step says nothing else
+  package var wholeStep: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Warren_V1_AlertReceiver: @unchecked Sendable {
@@ -582,6 +605,8 @@ package nonisolated struct Warren_V1_ProtectionGap: Sendable {
 
   package var nextStep: String = String()
 
+  package var actions: [Warren_V1_SuggestedAction] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -823,7 +848,7 @@ nonisolated extension Warren_V1_ConditionSubject: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_Condition: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Condition"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}severity\0\u{1}subject\0\u{1}since\0\u{1}summary\0\u{3}next_step\0\u{1}detail\0\u{1}nodes\0\u{1}services\0\u{1}stacks\0\u{1}silenced\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}severity\0\u{1}subject\0\u{1}since\0\u{1}summary\0\u{3}next_step\0\u{1}detail\0\u{1}nodes\0\u{1}services\0\u{1}stacks\0\u{1}silenced\0\u{1}actions\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -843,6 +868,7 @@ nonisolated extension Warren_V1_Condition: SwiftProtobuf.Message, SwiftProtobuf.
       case 10: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.stacks) }()
       case 12: try { try decoder.decodeSingularBoolField(value: &self.silenced) }()
+      case 13: try { try decoder.decodeRepeatedMessageField(value: &self.actions) }()
       default: break
       }
     }
@@ -889,6 +915,9 @@ nonisolated extension Warren_V1_Condition: SwiftProtobuf.Message, SwiftProtobuf.
     if self.silenced != false {
       try visitor.visitSingularBoolField(value: self.silenced, fieldNumber: 12)
     }
+    if !self.actions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.actions, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -905,6 +934,47 @@ nonisolated extension Warren_V1_Condition: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.services != rhs.services {return false}
     if lhs.stacks != rhs.stacks {return false}
     if lhs.silenced != rhs.silenced {return false}
+    if lhs.actions != rhs.actions {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_SuggestedAction: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SuggestedAction"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}target\0\u{3}whole_step\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.target) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.wholeStep) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.kind.isEmpty {
+      try visitor.visitSingularStringField(value: self.kind, fieldNumber: 1)
+    }
+    if !self.target.isEmpty {
+      try visitor.visitSingularStringField(value: self.target, fieldNumber: 2)
+    }
+    if self.wholeStep != false {
+      try visitor.visitSingularBoolField(value: self.wholeStep, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_SuggestedAction, rhs: Warren_V1_SuggestedAction) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.wholeStep != rhs.wholeStep {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1494,7 +1564,7 @@ nonisolated extension Warren_V1_Incident: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_ProtectionGap: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ProtectionGap"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}subject\0\u{1}summary\0\u{3}next_step\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}subject\0\u{1}summary\0\u{3}next_step\0\u{1}actions\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1506,6 +1576,7 @@ nonisolated extension Warren_V1_ProtectionGap: SwiftProtobuf.Message, SwiftProto
       case 2: try { try decoder.decodeSingularStringField(value: &self.subject) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.summary) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.nextStep) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.actions) }()
       default: break
       }
     }
@@ -1524,6 +1595,9 @@ nonisolated extension Warren_V1_ProtectionGap: SwiftProtobuf.Message, SwiftProto
     if !self.nextStep.isEmpty {
       try visitor.visitSingularStringField(value: self.nextStep, fieldNumber: 4)
     }
+    if !self.actions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.actions, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1532,6 +1606,7 @@ nonisolated extension Warren_V1_ProtectionGap: SwiftProtobuf.Message, SwiftProto
     if lhs.subject != rhs.subject {return false}
     if lhs.summary != rhs.summary {return false}
     if lhs.nextStep != rhs.nextStep {return false}
+    if lhs.actions != rhs.actions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -375,6 +375,9 @@ package nonisolated struct Warren_V1_StackSummary: Sendable {
   /// an unfinished operation that rehearses or watches a deploy
   package var updateID: String = String()
 
+  /// for people: what ends the hold of a followed stack
+  package var resume: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -919,7 +922,7 @@ nonisolated extension Warren_V1_ListStacksResponse: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_StackSummary: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackSummary"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}commit\0\u{1}follow\0\u{1}hold\0\u{1}source\0\u{3}update_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}commit\0\u{1}follow\0\u{1}hold\0\u{1}source\0\u{3}update_id\0\u{1}resume\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -933,6 +936,7 @@ nonisolated extension Warren_V1_StackSummary: SwiftProtobuf.Message, SwiftProtob
       case 4: try { try decoder.decodeSingularStringField(value: &self.hold) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._source) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.updateID) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.resume) }()
       default: break
       }
     }
@@ -961,6 +965,9 @@ nonisolated extension Warren_V1_StackSummary: SwiftProtobuf.Message, SwiftProtob
     if !self.updateID.isEmpty {
       try visitor.visitSingularStringField(value: self.updateID, fieldNumber: 6)
     }
+    if !self.resume.isEmpty {
+      try visitor.visitSingularStringField(value: self.resume, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -971,6 +978,7 @@ nonisolated extension Warren_V1_StackSummary: SwiftProtobuf.Message, SwiftProtob
     if lhs.hold != rhs.hold {return false}
     if lhs._source != rhs._source {return false}
     if lhs.updateID != rhs.updateID {return false}
+    if lhs.resume != rhs.resume {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -282,6 +282,12 @@ package nonisolated struct Warren_V1_Service: @unchecked Sendable {
     set {_uniqueStorage()._spareImageNodeID = newValue}
   }
 
+  /// In answers of the API only: the new image of image_check has failed or was rolled back.
+  package var newImageTried: Bool {
+    get {_storage._newImageTried}
+    set {_uniqueStorage()._newImageTried = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1153,6 +1159,12 @@ package nonisolated struct Warren_V1_ServiceTally: Sendable {
   /// Clears the value of `updated`. Subsequent reads from it will return its default value.
   package mutating func clearUpdated() {self._updated = nil}
 
+  /// the tasks that should run and are on nodes that are down; `running` leaves them out
+  package var unknown: UInt32 = 0
+
+  /// the tasks in a crash loop; `running` counts each while it is between two crashes
+  package var crashing: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1176,7 +1188,7 @@ nonisolated extension Warren_V1_RolloutState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Service"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0\u{3}image_check\0\u{1}state\0\u{3}spare_image_node_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0\u{3}image_check\0\u{1}state\0\u{3}spare_image_node_id\0\u{3}new_image_tried\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1201,6 +1213,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
     var _imageCheck: Warren_V1_ImageCheck? = nil
     var _state: Warren_V1_ServiceState? = nil
     var _spareImageNodeID: String = String()
+    var _newImageTried: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1233,6 +1246,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       _imageCheck = source._imageCheck
       _state = source._state
       _spareImageNodeID = source._spareImageNodeID
+      _newImageTried = source._newImageTried
     }
   }
 
@@ -1273,6 +1287,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._imageCheck) }()
         case 21: try { try decoder.decodeSingularMessageField(value: &_storage._state) }()
         case 22: try { try decoder.decodeSingularStringField(value: &_storage._spareImageNodeID) }()
+        case 23: try { try decoder.decodeSingularBoolField(value: &_storage._newImageTried) }()
         default: break
         }
       }
@@ -1351,6 +1366,9 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._spareImageNodeID.isEmpty {
         try visitor.visitSingularStringField(value: _storage._spareImageNodeID, fieldNumber: 22)
       }
+      if _storage._newImageTried != false {
+        try visitor.visitSingularBoolField(value: _storage._newImageTried, fieldNumber: 23)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1382,6 +1400,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._imageCheck != rhs_storage._imageCheck {return false}
         if _storage._state != rhs_storage._state {return false}
         if _storage._spareImageNodeID != rhs_storage._spareImageNodeID {return false}
+        if _storage._newImageTried != rhs_storage._newImageTried {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2597,7 +2616,7 @@ nonisolated extension Warren_V1_ListServicesResponse: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_ServiceTally: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceTally"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}running\0\u{1}desired\0\u{1}updated\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}running\0\u{1}desired\0\u{1}updated\0\u{1}unknown\0\u{1}crashing\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2608,6 +2627,8 @@ nonisolated extension Warren_V1_ServiceTally: SwiftProtobuf.Message, SwiftProtob
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self._running) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self._desired) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self._updated) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.unknown) }()
+      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.crashing) }()
       default: break
       }
     }
@@ -2627,6 +2648,12 @@ nonisolated extension Warren_V1_ServiceTally: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._updated {
       try visitor.visitSingularUInt32Field(value: v, fieldNumber: 3)
     } }()
+    if self.unknown != 0 {
+      try visitor.visitSingularUInt32Field(value: self.unknown, fieldNumber: 4)
+    }
+    if self.crashing != 0 {
+      try visitor.visitSingularUInt32Field(value: self.crashing, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2634,6 +2661,8 @@ nonisolated extension Warren_V1_ServiceTally: SwiftProtobuf.Message, SwiftProtob
     if lhs._running != rhs._running {return false}
     if lhs._desired != rhs._desired {return false}
     if lhs._updated != rhs._updated {return false}
+    if lhs.unknown != rhs.unknown {return false}
+    if lhs.crashing != rhs.crashing {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

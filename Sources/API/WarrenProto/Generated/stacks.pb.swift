@@ -1159,11 +1159,21 @@ package nonisolated struct Warren_V1_GetStackResponse: Sendable {
   /// as in StackSummary
   package var commit: String = String()
 
+  package var summary: Warren_V1_StackSummary {
+    get {_summary ?? Warren_V1_StackSummary()}
+    set {_summary = newValue}
+  }
+  /// Returns true if `summary` has been explicitly set.
+  package var hasSummary: Bool {self._summary != nil}
+  /// Clears the value of `summary`. Subsequent reads from it will return its default value.
+  package mutating func clearSummary() {self._summary = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _stack: Warren_V1_Stack? = nil
+  fileprivate var _summary: Warren_V1_StackSummary? = nil
 }
 
 package nonisolated struct Warren_V1_RollBackStackRequest: Sendable {
@@ -3199,7 +3209,7 @@ nonisolated extension Warren_V1_GetStackRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_GetStackResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetStackResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}deploys\0\u{1}commit\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}deploys\0\u{1}commit\0\u{1}summary\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3210,6 +3220,7 @@ nonisolated extension Warren_V1_GetStackResponse: SwiftProtobuf.Message, SwiftPr
       case 1: try { try decoder.decodeSingularMessageField(value: &self._stack) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.deploys) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.commit) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._summary) }()
       default: break
       }
     }
@@ -3229,6 +3240,9 @@ nonisolated extension Warren_V1_GetStackResponse: SwiftProtobuf.Message, SwiftPr
     if !self.commit.isEmpty {
       try visitor.visitSingularStringField(value: self.commit, fieldNumber: 3)
     }
+    try { if let v = self._summary {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3236,6 +3250,7 @@ nonisolated extension Warren_V1_GetStackResponse: SwiftProtobuf.Message, SwiftPr
     if lhs._stack != rhs._stack {return false}
     if lhs.deploys != rhs.deploys {return false}
     if lhs.commit != rhs.commit {return false}
+    if lhs._summary != rhs._summary {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -628,6 +628,12 @@ package nonisolated struct Warren_V1_Task: @unchecked Sendable {
     set {_uniqueStorage()._filesOf = newValue}
   }
 
+  /// In answers of the API only: it had not ended when its node went down, so `status` is only the last report.
+  package var nodeDown: Bool {
+    get {_storage._nodeDown}
+    set {_uniqueStorage()._nodeDown = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2044,7 +2050,7 @@ nonisolated extension Warren_V1_ServiceControl: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Task"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{3}data_findings\0\u{3}starts_after_healthy\0\u{3}leaves_files\0\u{3}files_of\0\u{2}\u{8}crashes\0\u{3}failed_on_node\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{3}data_findings\0\u{3}starts_after_healthy\0\u{3}leaves_files\0\u{3}files_of\0\u{3}node_down\0\u{2}\u{7}crashes\0\u{3}failed_on_node\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2081,6 +2087,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _startsAfterHealthy: [String] = []
     var _leavesFiles: Bool = false
     var _filesOf: String = String()
+    var _nodeDown: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2125,6 +2132,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _startsAfterHealthy = source._startsAfterHealthy
       _leavesFiles = source._leavesFiles
       _filesOf = source._filesOf
+      _nodeDown = source._nodeDown
     }
   }
 
@@ -2175,6 +2183,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 30: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterHealthy) }()
         case 31: try { try decoder.decodeSingularBoolField(value: &_storage._leavesFiles) }()
         case 32: try { try decoder.decodeSingularStringField(value: &_storage._filesOf) }()
+        case 33: try { try decoder.decodeSingularBoolField(value: &_storage._nodeDown) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._crashes) }()
         case 41: try { try decoder.decodeSingularBoolField(value: &_storage._failedOnNode) }()
         default: break
@@ -2285,6 +2294,9 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._filesOf.isEmpty {
         try visitor.visitSingularStringField(value: _storage._filesOf, fieldNumber: 32)
       }
+      if _storage._nodeDown != false {
+        try visitor.visitSingularBoolField(value: _storage._nodeDown, fieldNumber: 33)
+      }
       try { if let v = _storage._crashes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
@@ -2334,6 +2346,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._startsAfterHealthy != rhs_storage._startsAfterHealthy {return false}
         if _storage._leavesFiles != rhs_storage._leavesFiles {return false}
         if _storage._filesOf != rhs_storage._filesOf {return false}
+        if _storage._nodeDown != rhs_storage._nodeDown {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -481,6 +481,12 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
   /// Clears the value of `standbyStatus`. Subsequent reads from it will return its default value.
   package mutating func clearStandbyStatus() {_uniqueStorage()._standbyStatus = nil}
 
+  /// whether its services still use it is unknown
+  package var nodeDown: Bool {
+    get {_storage._nodeDown}
+    set {_uniqueStorage()._nodeDown = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2118,7 +2124,7 @@ nonisolated extension Warren_V1_SyncedFileKind: SwiftProtobuf._ProtoNameProvidin
 
 nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Volume"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{2}\u{7}backup\0\u{3}inherited_backup\0\u{3}last_backup_at\0\u{4}\u{8}sealed_options\0\u{2}\u{1e}hold\0\u{2}\u{1e}standby\0\u{3}declared_standby\0\u{1}superseded\0\u{3}standby_status\0\u{3}epoch_start\0\u{1}keys\0\u{1}notes\0\u{1}shared\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{2}\u{7}backup\0\u{3}inherited_backup\0\u{3}last_backup_at\0\u{4}\u{8}sealed_options\0\u{2}\u{1e}hold\0\u{2}\u{1e}standby\0\u{3}declared_standby\0\u{1}superseded\0\u{3}standby_status\0\u{3}epoch_start\0\u{1}keys\0\u{1}notes\0\u{1}shared\0\u{3}node_down\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2157,6 +2163,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _empty: Bool = false
     var _lastBackupAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _standbyStatus: Warren_V1_StandbyStatus? = nil
+    var _nodeDown: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2203,6 +2210,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       _empty = source._empty
       _lastBackupAt = source._lastBackupAt
       _standbyStatus = source._standbyStatus
+      _nodeDown = source._nodeDown
     }
   }
 
@@ -2257,6 +2265,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 105: try { try decoder.decodeSingularMessageField(value: &_storage._keys) }()
         case 106: try { try decoder.decodeRepeatedMessageField(value: &_storage._notes) }()
         case 107: try { try decoder.decodeSingularMessageField(value: &_storage._shared) }()
+        case 108: try { try decoder.decodeSingularBoolField(value: &_storage._nodeDown) }()
         default: break
         }
       }
@@ -2377,6 +2386,9 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._shared {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 107)
       } }()
+      if _storage._nodeDown != false {
+        try visitor.visitSingularBoolField(value: _storage._nodeDown, fieldNumber: 108)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2422,6 +2434,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._empty != rhs_storage._empty {return false}
         if _storage._lastBackupAt != rhs_storage._lastBackupAt {return false}
         if _storage._standbyStatus != rhs_storage._standbyStatus {return false}
+        if _storage._nodeDown != rhs_storage._nodeDown {return false}
         return true
       }
       if !storagesAreEqual {return false}

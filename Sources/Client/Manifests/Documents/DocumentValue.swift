@@ -1,3 +1,4 @@
+import ClusterModel
 import Yams
 
 /// A value in a document, with its position. Scalars stay text as written, so the caller decides what `on` or `22:22`

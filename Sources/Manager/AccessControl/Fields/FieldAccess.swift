@@ -59,7 +59,7 @@ enum FieldAccess {
     CheckImagesResponse: checks
     CheckProgress: parts parts_read part_read_at all_read_at failed_read
     CommandProbe: ~command
-    Condition: id kind severity subject since summary next_step detail nodes services stacks silenced
+    Condition: id kind severity subject since summary next_step detail nodes services stacks silenced actions
     ConditionSubject: kind name
     ContainerOptions: privileged sysctls extra_hosts dns dns_search dns_options groups shm_bytes tty stdin_open host_pid
       host_ipc security_options device_cgroup_rules pull_policy log_max_bytes log_max_files docker_api_paths
@@ -125,7 +125,7 @@ enum FieldAccess {
     GetServiceRequest: id
     GetServiceResponse: service tally
     GetStackRequest: name
-    GetStackResponse: stack deploys commit
+    GetStackResponse: stack deploys commit summary
     GetStatusResponse: healthy conditions omitted silences nodes services gaps drained_nodes rebooting_nodes incidents
       failed_work outages skipped_stacks forecast drained_services
     Incident: service action count last_at work node_id length
@@ -223,7 +223,7 @@ enum FieldAccess {
     Placement: constraints max_per_node spread
     ProjectFiles: files compose_files omitted env_files profiles machine directory
     ProjectFiles.File: path data mode
-    ProtectionGap: kind subject summary next_step
+    ProtectionGap: kind subject summary next_step actions
     PublishedPort: host_ip host_port container_port protocol mesh assigned ipv6
     PullImageProgress: message done_bytes total_bytes image is_retry
     PullImageRequest: reference node_id for_services
@@ -246,7 +246,7 @@ enum FieldAccess {
     SecretReference: name target uid gid mode secret_id version owned_by_user
     Service: id meta spec revision deleting tally revisions rollout waits_to_start waiting_for image_digests virtual_ip
       pins awaited_jobs control applied_control pulled_digest schedule_state port_node_id image_check state
-      spare_image_node_id
+      spare_image_node_id new_image_tried
     ServiceChange: spec version position relative_mounts recreate no_start from_compose states_pull_policy
       build_repository built_image gateway_order any_gpu_vendor spreads_replicas
     ServiceControl: stopped generation grace kill signal after_updates
@@ -256,7 +256,7 @@ enum FieldAccess {
       starts_after_start schedule https http grpc backups standbys image_updates no_copy restarts_with
       default_standby no_standby disposable
     ServiceState: level text
-    ServiceTally: running desired updated
+    ServiceTally: running desired updated unknown crashing
     SignalTaskRequest: task signal
     SilenceAlertsRequest: target duration
     SilenceAlertsResponse: silence
@@ -267,7 +267,7 @@ enum FieldAccess {
     StackRollback: to from caller stopped keep replace
     StackSource: node_id checkout directory compose_files env_files profiles ignore_unsupported inputs variables commit
       -unfinished -rolled_back -failure -content_commit -digests -missing_variables -build_inputs -former_checkout
-    StackSummary: name commit follow hold -source -update_id
+    StackSummary: name commit follow hold -source -update_id resume
     StackUpdate: source stage services no_rehearsal caller changes backup_destination backup_time previous_deploy fault
       ~last_lines serving start_time no_copy had_outage
     StandbyPolicy: node_id interval failover max_loss max_freeze bandwidth wal keeps_interval
@@ -281,6 +281,7 @@ enum FieldAccess {
     StartUpdateRequest: stack services no_rehearsal deploy request_id no_copy -mount_changes
     StartUpdateResponse: operation
     StreamEventsRequest: follow kinds since until notable
+    SuggestedAction: kind target whole_step
     SupersededData: volume_name at data_time
     SyncFilesRequest: volume sync chunk
     SyncFilesResponse: report restarts_users trash_id notes
@@ -290,7 +291,7 @@ enum FieldAccess {
       failed_on_node
       crashes standby retired_at superseded_by image_digest rollback_image starts_after address volumes volume_note
       hostname lingers paths awaits_verification next_image control run data_findings starts_after_healthy
-      leaves_files files_of
+      leaves_files files_of node_down
     TaskHealth: state ready output last_lines
     TaskProcess: task_id pid parent_pid user age cpu_time resident_bytes command
     TaskRun: job scheduled_at attached remove timeout preferred_node_id only_container
@@ -321,7 +322,7 @@ enum FieldAccess {
     Volume: id meta name ~labels driver ~options node_id data_id has_data owner transfer hold bindings last_users
       used_at backup inherited_backup path origin disposal -sealed_options standby declared_standby superseded
       epoch_start services size_bytes unknown missing deleted_at empty last_backup_at standby_status -keys -notes
-      shared
+      shared node_down
     VolumeBinding: target volume_id name data_id ~options new pins anonymous path bound_at creates_subpath sealed note
       mount spread
     SharedStorage: mounts unavailable_node_ids spread_service_names moving

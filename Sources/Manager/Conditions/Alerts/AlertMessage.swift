@@ -19,9 +19,13 @@ package struct AlertMessage: Sendable {
     // suppress the link's preview.
     let footer = format == .discord ? firstLink.map { "\n<\($0)>" } ?? "" : ""
     let room = format.mostBytes - footer.utf8.count
+    let login =
+      dashboard?.replacedManager.map {
+        "\nA login made at \($0) does not work there; for a new one: warren access invite"
+      }
     var text = ""
     for notice in due {
-      let link = dashboard.map { "\nDashboard: \($0.page(of: notice.condition))" } ?? ""
+      let link = dashboard.map { "\nDashboard: \($0.page(of: notice.condition))\(login ?? "")" } ?? ""
       let part = format.escaping("[\(receiver.name)] \(notice.text)\(link)").clipped(toBytes: room)
       let longer = text.isEmpty ? part : "\(text)\n\n\(part)"
       if longer.utf8.count > room { break }
@@ -151,7 +155,8 @@ extension AlertNotice {
     ]
     if !condition.detail.isEmpty { lines.insert("Reason: \(SafeText.singleLine(condition.detail))", at: 1) }
     if flapHold > .zero {
-      lines.append("It came back. Its recovery is sent once it has stayed away for \(DurationText.format(flapHold)).")
+      lines.append(
+        "This problem recurs, so it counts as resolved only after \(DurationText.format(flapHold)) without it.")
     }
     return lines.joined(separator: "\n")
   }

@@ -159,6 +159,7 @@ extension Condition {
     var condition = self
     if !sendsDetail { condition.detail = "" }
     condition.sendsDetail = false
+    condition.actions = []
     condition.nodes = Array(nodes.prefix(16))
     condition.services = Array(services.prefix(16))
     condition.stacks = Array(stacks.prefix(16))

@@ -42,7 +42,8 @@ package enum AddressConditions {
       "address-unheld", .critical, .cluster, since: inputs.now,
       summary: "no node holds the floating address \(address.ip)",
       nextStep: "a node on \(address.subnet) needs keepalived and a ready proxy; "
-        + "see: warren service ps \(IngressProxy.service)")
+        + "see: warren service ps \(IngressProxy.service)",
+      actions: [SuggestedAction(.tasks, IngressProxy.service)])
     condition.services = [IngressProxy.service]
     if backups.isEmpty { return condition }
     // keepalived keeps running when the daemon stops, so a node marked as down may still send VRRP advertisements.
@@ -52,6 +53,7 @@ package enum AddressConditions {
     let members = view.nodes.filter(\.isWorker)
     condition.since = members.map(\.meta.updatedAt).max() ?? inputs.now
     if !silent.isEmpty { return settled(stale(address, on: silent.map(\.id), since: condition.since), inputs) }
+    condition.actions = []
     condition.nextStep = "see keepalived's lines in the system log of \(backups.map(\.id).abridgedList)"
     return settled(condition, inputs)
   }

@@ -55,7 +55,8 @@ enum BackupConditions {
       "backup-empty", .critical, ConditionSubject("backup", name), incident: volume.id.rawValue, since: time,
       summary: "\(entry.name) had data, and its newest backup in \(name) is empty",
       nextStep: "if the data was lost: warren backup restore \(entry.name) --at \(time.inWholeSeconds); "
-        + "if not, put a file such as .keep into it, and run: warren backup run")
+        + "if not, put a file such as .keep into it, and run: warren backup run",
+      actions: [SuggestedAction(.backup)])
     if !entry.stack.isEmpty { condition.stacks = [entry.stack] }
     return condition
   }

@@ -72,7 +72,8 @@ enum IngressConditions {
     let verdict = isUncertain ? "may not answer" : "does not answer"
     let condition = Condition(
       "name-down", .critical, .service(service.spec.name), since: changes.max() ?? inputs.now,
-      summary: "\(hosts.map(\.name).abridgedList) of service \(service.spec.name) \(verdict)", nextStep: reason)
+      summary: "\(hosts.map(\.name).abridgedList) of service \(service.spec.name) \(verdict)", nextStep: reason,
+      actions: view.idleService(behind: host).map { [SuggestedAction(.tasks, $0)] } ?? [])
     return inputs.onsets[condition.id] != nil || condition.since + settlingTime <= inputs.now ? condition : nil
   }
 

@@ -10,6 +10,24 @@ struct ServiceConditions {
   /// and no later event would end it.
   private static let rollbackShownFor = Duration.seconds(86_400)
 
+  /// A next step, with the parts of it that the dashboard can do.
+  private struct Advice: ExpressibleByStringInterpolation {
+    let text: String
+    let actions: [SuggestedAction]
+
+    init(_ text: String, _ actions: [SuggestedAction]) {
+      self.text = text
+      self.actions = actions
+    }
+
+    init(stringLiteral text: String) { self.init(text, []) }
+
+    /// A next step that is one command.
+    init(run command: String, _ kind: SuggestedAction.Kind, _ service: String) {
+      self.init("warren service \(command) \(service)", [SuggestedAction(kind, service, isWholeStep: true)])
+    }
+  }
+
   private let service: ClusterService
   private let view: StoreView
   private let now: Timestamp
@@ -19,8 +37,8 @@ struct ServiceConditions {
   private var candidates: [ClusterTask] = []
 
   private var name: String { service.spec.name }
-  private var logs: String { "warren service logs \(name)" }
-  private var listTasks: String { "warren service ps \(name)" }
+  private var logs: Advice { Advice(run: "logs", .logs, name) }
+  private var listTasks: Advice { Advice(run: "ps", .tasks, name) }
 
   private init(_ service: ClusterService, _ inputs: ConditionInputs) {
     self.service = service
@@ -58,7 +76,7 @@ struct ServiceConditions {
     let stopped = StartGate.blockers(of: service, in: view).filter { view.service(named: $0)?.isMeantToRun != true }
     guard let first = stopped.first else { return nil }
     let text = "has not started: it waits for \(first), which is stopped"
-    return condition("replicas-missing", .critical, text, [], next: "warren service start \(first)")
+    return condition("replicas-missing", .critical, text, [], next: Advice(run: "start", .start, first))
   }
 
   private func crashLoop() -> Condition? {
@@ -107,7 +125,10 @@ struct ServiceConditions {
       "crash-loop", .warning, text, looping, since: since, next: "warren events --service \(name) --since 24h")
   }
 
-  private var raiseMemory: String { "see 'warren stats \(name) --since 24h', and raise the memory limit of \(name)" }
+  private var raiseMemory: Advice {
+    Advice(
+      "see 'warren stats \(name) --since 24h', and raise the memory limit of \(name)", [SuggestedAction(.charts, name)])
+  }
 
   private func gap() -> Condition? {
     // A fast path that avoids sorting the slots, since the leader checks every service every few seconds.
@@ -222,11 +243,13 @@ struct ServiceConditions {
     let commands = left.map { "warren volume adopt \($0.object.name)" }.joined(separator: " && ")
     let way =
       left.first?.node.map { "to get it back once node \($0) is up: \(commands)" }
-      ?? "'\(listTasks)' says where the data is"
+      ?? "'\(listTasks.text)' says where the data is"
     var found = condition(
       "data-left-behind", .warning, "runs without its earlier data: \(moved.map(\.displayName).abridgedList)", moved,
       since: task.meta.createdAt,
-      next: "\(way); any update ends this warning; to run without it: warren service update \(name) --force",
+      next: Advice(
+        "\(way); any update ends this warning; to run without it: warren service update \(name) --force",
+        [SuggestedAction(.tasks, name)]),
       incident: nil)
     found.detail = task.volumeNote
     return found
@@ -248,7 +271,8 @@ struct ServiceConditions {
     let affected = running(withWarning: TaskStatus.noLogDriverWarning)
     if affected.isEmpty { return nil }
     let text = "loses its output: the log driver of \(affected.map(\.displayName).abridgedList) has died"
-    return condition("log-driver-down", .warning, text, affected, next: "warren service restart \(name)", incident: nil)
+    return condition(
+      "log-driver-down", .warning, text, affected, next: Advice(run: "restart", .restart, name), incident: nil)
   }
 
   private func refusedWrite() -> Condition? {
@@ -259,9 +283,11 @@ struct ServiceConditions {
       + [lastRun].compactMap(\.self).filter { $0.status.warnings.contains(TaskStatus.refusedWriteWarning) }
     let dismissal = service.spec.schedule == nil ? "; to dismiss this: warren service restart \(name)" : ""
     if affected.isEmpty { return nil }
+    let actions = [SuggestedAction(.tasks, name)] + (dismissal.isEmpty ? [] : [SuggestedAction(.restart, name)])
     return condition(
       "docker-write-refused", .warning, "tried to make a change through Docker's socket, which is read-only", affected,
-      next: "'\(listTasks)' has the request; turn that feature off or replace the tool\(dismissal)",
+      next: Advice(
+        "'\(listTasks.text)' has the request; turn that feature off or replace the tool\(dismissal)", actions),
       incident: nil)
   }
 
@@ -279,13 +305,14 @@ struct ServiceConditions {
   /// crashing and unhealthy counts as a single incident.
   private func condition(
     _ kind: String, _ severity: Condition.Severity, _ predicate: String, _ affected: [ClusterTask],
-    since: Timestamp? = nil, next: String, incident: String? = "health"
+    since: Timestamp? = nil, next: Advice, incident: String? = "health"
   ) -> Condition {
     // For a pending task use the creation time, since `updatedAt` changes with each new message from the scheduler.
     let onsets = affected.map { $0.status.state == .pending ? $0.meta.createdAt : $0.meta.updatedAt }
     var condition = Condition(
       kind, severity, .service(name), incident: incident, since: since ?? onsets.min() ?? now,
-      summary: "\(service.spec.schedule == nil ? "service" : "job") \(name) \(predicate)", nextStep: next)
+      summary: "\(service.spec.schedule == nil ? "service" : "job") \(name) \(predicate)", nextStep: next.text,
+      actions: next.actions)
     let status = affected.first?.status
     let reasons: [String?] = [status?.health?.output, status?.message, status?.lastExit?.reason]
     condition.detail = reasons.compactMap(\.self).first { !$0.isEmpty } ?? ""

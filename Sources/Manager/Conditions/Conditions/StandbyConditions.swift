@@ -138,6 +138,7 @@ enum StandbyConditions {
     return Condition(
       "standby-needs-backup", .warning, ConditionSubject("volume", name), since: group.meta.updatedAt,
       summary: "volume \(name) is on the only manager, and no backup of the cluster's state knows its present standby",
-      nextStep: view.backupDestinations.isEmpty ? "warren backup add --help" : "warren backup run")
+      nextStep: view.backupDestinations.isEmpty ? "warren backup add --help" : "warren backup run",
+      actions: view.backupDestinations.isEmpty ? [] : [SuggestedAction(.backup, isWholeStep: true)])
   }
 }

@@ -50,7 +50,10 @@ enum UpdateConditions {
         summary: "the update of stack \(item.stack) failed: \(failure.reason)",
         nextStep: failure.wasDeployed
           ? "check the stack's data before you try again; see: warren stack ps \(item.stack)"
-          : "to try again, and see the container's last lines: warren stack update \(item.stack)")
+          : "to try again, and see the container's last lines: warren stack update \(item.stack)",
+        actions: [
+          failure.wasDeployed ? SuggestedAction(.tasks, item.check.service) : SuggestedAction(.update, item.stack)
+        ])
     }
   }
 
@@ -80,7 +83,11 @@ enum UpdateConditions {
       summary: "the scheduled update of \(item.check.service) keeps being postponed: \(reason)",
       nextStep: obstacle == nil
         ? "lower x-warren.update.min_age, or take the newest image now: warren stack update \(item.stack)"
-        : "warren service ps \(item.check.service)")
+        : "warren service ps \(item.check.service)",
+      actions: [
+        obstacle == nil
+          ? SuggestedAction(.update, item.stack) : SuggestedAction(.tasks, item.check.service, isWholeStep: true)
+      ])
   }
 
   private static func news(_ item: Watched, now: Timestamp) -> Condition? {

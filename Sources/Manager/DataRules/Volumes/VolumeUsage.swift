@@ -12,9 +12,12 @@ extension StoreView {
         || volume.origin?.path == text && !text.isEmpty
     }
     if found.count == 1, let volume = found.first { return volume }
-    let problem = found.isEmpty ? "does not exist" : "names \(found.count) records; use the id of one"
+    if found.isEmpty {
+      throw WarrenError(missing: .volume(text), "volume \(text.quoted) does not exist", see: "warren volume list")
+    }
     throw WarrenError(
-      found.isEmpty ? .notFound : .invalidArgument, "volume \(text.quoted) \(problem); see: warren volume list")
+      .invalidArgument, "volume \(text.quoted) names \(found.count) records; use the id of one; see: warren volume list"
+    )
   }
 
   /// Like `findVolume`, but returns nil if no record matches.

@@ -87,12 +87,16 @@ extension StoreView {
 
   /// Why requests for the host name fail, or nil. Certificate problems are not included.
   package func problem(of host: IngressHost) -> String? {
-    guard cluster?.ingress != nil, let proxy = ingressProxy else { return IngressHost.offProblem }
+    guard cluster?.ingress != nil, ingressProxy != nil else { return IngressHost.offProblem }
     if !host.problem.isEmpty { return host.problem }
-    let idle = [proxy, service(named: host.service)].compactMap(\.self).first { service in
+    return idleService(behind: host).map { "service \($0) has no ready task; see: warren service ps \($0)" }
+  }
+
+  /// The name of the proxy or of the host's service, if one of them has no ready task.
+  package func idleService(behind host: IngressHost) -> String? {
+    [ingressProxy, service(named: host.service)].compactMap(\.self).first { service in
       !tasks(ofService: service.id).contains { $0.status.isServing && $0.nodeID.flatMap(node)?.state == .ready }
-    }
-    return idle.map { "service \($0.spec.name) has no ready task; see: warren service ps \($0.spec.name)" }
+    }?.spec.name
   }
 
   package func workers(matching constraints: [String]) -> [ClusterNode] {

@@ -193,11 +193,12 @@ struct AccessInterceptor: ServerInterceptor {
     return response
   }
 
-  /// The peer's address without the port, such as `ipv4:10.0.0.1`. `IPAddressText.source` is not used because it groups
+  /// The peer's address without the port, such as `10.0.0.1`. `IPAddressText.source` is not used because it groups
   /// nearby addresses, so one node's repeated failures would get its neighbours throttled too.
   private static func source(_ context: ServerContext) -> String {
-    let peer = context.remotePeer
-    return peer.lastIndex(of: ":").map { String(peer[..<$0]) } ?? peer
+    // gRPC writes `ipv4:10.0.0.1:80` or `ipv6:[::ffff:10.0.0.1]:80`.
+    let address = context.remotePeer.fields(separator: ":").dropFirst().dropLast().joined(separator: ":")
+    return String(address.filter { !"[]".contains($0) }.trimmingPrefix("::ffff:"))
   }
 }
 

@@ -118,7 +118,7 @@ private struct FilteringWriter<Element: Sendable>: RPCWriterProtocol {
 
 extension Error {
   /// The error that a handler or a later interceptor threw, without the `RPCError` in which gRPC wraps it.
-  fileprivate var original: any Error {
+  var original: any Error {
     guard let status = self as? RPCError, status.code == .unknown, status.message.isEmpty else { return self }
     return status.cause ?? status
   }

@@ -14,8 +14,7 @@ extension StoreView {
       let names = named.map(\.spec.name).sorted().joined(separator: ", ")
       throw WarrenError(.invalidArgument, "\(text.quoted) is the container_name of \(names); name one of these")
     }
-    throw WarrenError(
-      .notFound, "service \(text.quoted) does not exist; no service has this name or id; see: warren service list")
+    throw WarrenError(missing: .service(text), "service \(text.quoted) does not exist", see: "warren service list")
   }
 
   /// - Parameter text: a task's ID, or a unique prefix of it.

@@ -12,7 +12,7 @@ extension StoreView {
   package func findStack(_ name: String) throws(WarrenError) -> ClusterStack {
     try require(.operations)
     if let stack = stack(name) { return stack }
-    throw WarrenError(.notFound, "there is no stack \(name); see: warren stack list")
+    throw WarrenError(missing: .stack(name), "there is no stack \(name)", see: "warren stack list")
   }
 
   package func services(ofStack name: String) -> [ClusterService] {

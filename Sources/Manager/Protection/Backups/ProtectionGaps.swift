@@ -1,6 +1,7 @@
 import ClusterModel
 package import ClusterStore
 import ManagerCore
+import WarrenAPI
 package import WarrenProto
 
 /// Lists the gaps in the cluster's protection, each with the command that closes it. A pure function of the store.
@@ -35,7 +36,9 @@ package enum ProtectionGaps {
     var gaps: [Warren_V1_ProtectionGap] = []
     if !uncovered.isEmpty { gaps.append(gap("no-backup", "", "no backup covers \(uncovered.abridgedList)", addBackup)) }
     if !unsaved.isEmpty {
-      gaps.append(gap("no-backup-yet", "", "there is no backup yet of \(unsaved.abridgedList)", "warren backup run"))
+      var first = gap("no-backup-yet", "", "there is no backup yet of \(unsaved.abridgedList)", "warren backup run")
+      first.actions = [SuggestedAction(.backup, isWholeStep: true).wire]
+      gaps.append(first)
     }
     for (name, volumes) in local.sorted(by: { $0.key < $1.key }) {
       let summary = "backup \(name) is on the same disk as \(volumes.abridgedList)"
@@ -56,7 +59,8 @@ package enum ProtectionGaps {
       let users = record.lastUsers.compactMap { view.service(named: $0.service) }
       guard let writer = users.first(where: { $0.spec.task.writtenPaths.contains(record.path) }) else { return nil }
       let summary = "no backup covers \(record.placeText), which \(writer.spec.name) writes to"
-      let command = "warren volume update \(record.id) \(isSpread ? "--backup-live" : "--backup"), or --no-backup"
+      let option = isSpread ? "--backup-live" : "--backup"
+      let command = "warren volume update \(record.backupName.shellWord) \(option), or --no-backup"
       return gap("path-not-backed-up", record.backupName, summary, command)
     }
   }

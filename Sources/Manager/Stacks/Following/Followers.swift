@@ -115,7 +115,7 @@ package enum Followers {
     .sorted(on: \.name).map { summary(of: $0, in: view) }
   }
 
-  private static func summary(of stack: ClusterStack, in view: StoreView) -> Warren_V1_StackSummary {
+  package static func summary(of stack: ClusterStack, in view: StoreView) -> Warren_V1_StackSummary {
     .with {
       $0.name = stack.name
       $0.commit = StackSources.commit(of: stack, in: view)
@@ -123,8 +123,10 @@ package enum Followers {
       $0.hold = StackSources.hold(of: stack, in: view) ?? ""
       if let follower = StackSources.follower(of: stack, in: view) {
         $0.follow = $0.hold.isEmpty ? state(of: source, follower) : "skipped: \($0.hold)"
+        if !$0.hold.isEmpty { $0.resume = StackSources.resumption(of: stack, from: source, in: view) }
       } else if hasLeftFollower(source, in: view) {
         $0.follow = "skipped: \(StackSources.otherFilesHold)"
+        $0.resume = "deploy it by hand from \(source.formerCheckout)"
       }
     }
   }

@@ -12,6 +12,7 @@ package enum StackSources {
   /// The size limit of a source, which shares a Raft entry with its deploy.
   static let mostBytes = 96 << 10
   static let otherFilesHold = "deployed from other files"
+  private static let stoppedHold = "stopped"
 
   /// Why `stack follow` has to leave the stack as its owner has left it; nil if it may deploy.
   package static func hold(of stack: ClusterStack, in view: StoreView) -> String? {
@@ -19,7 +20,24 @@ package enum StackSources {
     if stack.deleting || services.isEmpty || !stack.downServices.isEmpty { return "down" }
     if stack.source?.wasRolledBack == true { return "rolled back" }
     if let source = stack.source, source.formerCheckout == source.checkout { return otherFilesHold }
-    return services.contains { $0.control.isStopped && !$0.isDormant } ? "stopped" : nil
+    return services.contains(where: holdsStack) ? stoppedHold : nil
+  }
+
+  private static func holdsStack(_ service: ClusterService) -> Bool {
+    !service.deleting && service.control.isStopped && !service.isDormant
+  }
+
+  /// What the owner has to do to end the stack's hold.
+  static func resumption(of stack: ClusterStack, from source: StackSource, in view: StoreView) -> String {
+    guard hold(of: stack, in: view) == stoppedHold else { return resumption(ofStack: stack.name, from: source) }
+    let stopped = view.services(ofStack: stack.name).filter(holdsStack).map(\.spec.name).sorted()
+    return "warren service start \(stopped.joined(separator: " "))"
+  }
+
+  /// What ends a hold that needs a deploy by hand. The first command writes the commit's files, which passes held back.
+  static func resumption(ofStack name: String, from source: StackSource) -> String {
+    "on node \(source.node), run 'warren stack follow \(source.checkout.shellWord) --deploy \(name)', "
+      + "and then deploy it by hand"
   }
 
   /// The follower of the checkout that the stack was deployed from.

@@ -13,9 +13,10 @@ package struct DeployProgress {
   package private(set) var wire = Warren_V1_DeployProgress()
 
   /// - Parameter showsLogs: whether to include the last lines of a task's log when the task has a problem.
+  /// - Parameter reportsStartFailures: whether the verdict itself will say why a container cannot start.
   init(
     of service: ClusterService, _ outcome: RolloutOutcome?, settled: [ClusterTask], hasSucceeded: Bool,
-    showsLogs: Bool, in view: StoreView
+    showsLogs: Bool, reportsStartFailures: Bool, in view: StoreView
   ) {
     let name = service.spec.name
     let wanted = view.wantedTasks(of: service)
@@ -46,7 +47,11 @@ package struct DeployProgress {
       if let image = task.nextImage {
         wire.steps.append("\(task.displayName): runs on while its node pulls \(image.reference)")
       } else if outcome == nil || task.revision == service.revision, !task.status.isStopped {
-        describe(task, lastLines: showsLogs ? task.lastLines : [])
+        if task.couldNotStart, task.status.state < .running || task.status.state == .failed {
+          describeStartFailure(of: task, withCause: !reportsStartFailures)
+        } else {
+          describe(task, lastLines: showsLogs ? task.lastLines : [])
+        }
         if outcome != nil { describeMonitor(of: task, of: service) }
       }
     }
@@ -72,6 +77,13 @@ package struct DeployProgress {
     } else if !task.status.isUp {
       wire.steps.append("\(name): \(task.status.wire.words)")
     }
+  }
+
+  /// Has the same text for each attempt, so that a client prints it once.
+  private mutating func describeStartFailure(of task: ClusterTask, withCause: Bool) {
+    let name = task.displayName
+    guard withCause, let exit = task.status.lastExit else { return wire.steps.append("\(name): could not start") }
+    addSetback("\(name): \(exit.reason)", of: name, [])
   }
 
   /// Says why a rollout waits although its new task is up.

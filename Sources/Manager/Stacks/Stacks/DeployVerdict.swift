@@ -108,7 +108,8 @@ package struct DeployVerdict {
       let showsLogs = !isLenient || outcome == nil
       progress.append(
         DeployProgress(
-          of: service, outcome, settled: settled, hasSucceeded: hasSucceeded, showsLogs: showsLogs, in: view))
+          of: service, outcome, settled: settled, hasSucceeded: hasSucceeded, showsLogs: showsLogs,
+          reportsStartFailures: !isLenient || outcome != nil, in: view))
     }
     for server in (watch?.servers ?? [:]).keys.sorted().compactMap(view.service) { judgeRecovery(of: server) }
     let blockers = (services + others).flatMap { StartGate.blockers(of: $0, in: view) }

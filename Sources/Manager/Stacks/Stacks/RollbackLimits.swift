@@ -2,7 +2,8 @@ package import ClusterModel
 package import ClusterStore
 import ManagerCore
 
-/// Says which files a rollback does not revert. With a mount such as `.:/code`, the old image runs the new code.
+/// Says which files a rollback does not revert, and that it pauses deploys from git. With a mount such as `.:/code`,
+/// the old image runs the new code.
 package enum RollbackLimits {
   /// - Parameter withData: whether the rollback also restores an update's copy, which may hold tracked files.
   package static func findings(ofStack name: String, withData: Bool = false, in view: StoreView) -> [Finding] {
@@ -10,6 +11,18 @@ package enum RollbackLimits {
     let checkout = view.stack(name).flatMap { StackSources.follower(of: $0, in: view) }?.checkout
     let tracked = checkout.map { mounts(in: $0, of: specs, withData: withData, view) } ?? []
     return uploads(among: view.volumes, mountedBy: specs) + tracked
+      + (specs.first.map { pause(by: $0, in: view) } ?? [])
+  }
+
+  /// The note that the rollback of a service, or of its stack, holds a followed stack.
+  package static func pause(by spec: ServiceSpec, in view: StoreView) -> [Finding] {
+    guard let stack = spec.stack.flatMap(view.stack), let source = stack.source,
+      StackSources.follower(of: stack, in: view) != nil
+    else { return [] }
+    let text =
+      "a rollback pauses the deploys of stack \(stack.name) from git; to resume them: "
+      + StackSources.resumption(ofStack: stack.name, from: source)
+    return [Finding(.dataKept, ObjectName(.service, spec.name), text: text)]
   }
 
   package static func uploads(among volumes: some Sequence<ClusterVolume>, mountedBy specs: [ServiceSpec]) -> [Finding]

@@ -2,6 +2,8 @@
 package struct DashboardLinks: Hashable, Sendable {
   /// The URL of the overview. It ends with a slash.
   package let overview: String
+  /// The manager that the links name when it is up. Set only while they name another one, where its logins are invalid.
+  package let replacedManager: NodeID?
 
   /// If the settings name no host or proxy, the links point to the oldest manager that is up. A browser's login is
   /// valid for only one address, so the chosen manager should change as rarely as possible.
@@ -16,6 +18,8 @@ package struct DashboardLinks: Hashable, Sendable {
     let host = hosts.first { !["", "0.0.0.0", "::"].contains($0) } ?? "localhost"
     let direct = "https://\(HostPort(host: host, port: settings.listen.port))/"
     overview = settings.proxyURL.isEmpty ? direct : settings.proxyURL
+    let isReplaced = settings.proxyURL.isEmpty && host == machine && manager?.id != managers.first?.id
+    replacedManager = isReplaced ? managers.first?.id : nil
   }
 
   /// The URL of the page that shows the condition's cause and offers the actions that can resolve it.

@@ -14,6 +14,7 @@ package struct Condition: Hashable, Sendable, Identifiable {
   /// another program.
   package var summary: String
   package var nextStep: String
+  package var actions: [SuggestedAction]
   /// Further details, which may quote a program's output.
   package var detail = ""
   /// Whether `detail` may quote the value of a variable, so that only an administrator's own client gets it.
@@ -33,7 +34,7 @@ package struct Condition: Hashable, Sendable, Identifiable {
   /// - Parameter incident: a name that keeps `id` stable when a problem's `kind` changes. Defaults to `kind`.
   package init(
     _ kind: String, _ severity: Severity, _ subject: ConditionSubject, incident: String? = nil, since: Timestamp,
-    summary: String, nextStep: String
+    summary: String, nextStep: String, actions: [SuggestedAction] = []
   ) {
     id = "\(subject.kind)/\(subject.name)/\(incident ?? kind)"
     self.kind = kind
@@ -42,5 +43,6 @@ package struct Condition: Hashable, Sendable, Identifiable {
     self.since = since
     self.summary = summary
     self.nextStep = nextStep
+    self.actions = actions
   }
 }

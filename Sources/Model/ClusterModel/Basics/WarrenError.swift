@@ -38,17 +38,30 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     case needsConsent
   }
 
+  /// An object that a request names, and that does not exist.
+  package enum Missing: Sendable {
+    case service(String), stack(String), node(String), volume(String)
+  }
+
   package var code: Code
   /// The text for the operator: what happened, to which object, and, at the end, what to do next.
   package var message: String
   package var cause: (any Error)?
   package var reason: Reason?
+  /// Set where a lookup fails, so that the API can suggest a name that its caller may see. It is not sent.
+  package var missing: Missing?
 
   package init(_ code: Code, _ message: String, cause: (any Error)? = nil, reason: Reason? = nil) {
     self.code = code
     self.message = message
     self.cause = cause
     self.reason = reason
+  }
+
+  /// - Parameter list: the command that lists the objects of that kind.
+  package init(missing: Missing, _ problem: String, see list: String) {
+    self.init(.notFound, "\(problem); see: \(list)")
+    self.missing = missing
   }
 
   /// The text to show a user for an error of any type.

@@ -13,8 +13,18 @@ extension WarrenError {
         "containerd at \(socketPath) did not answer (could not \(action)): \(error.message); check that it runs, then try again",
         cause: ContainerdUnreachable(code: error.code, cause: error.cause))
     default:
-      self.init(code, "containerd could not \(action): \(Self.withoutArguments(error.message))", cause: error.cause)
+      let message = Self.withoutArguments(error.message)
+      self.init(
+        code, Self.runtimeRefusal(in: message) ?? "containerd could not \(action): \(message)", cause: error.cause)
     }
+  }
+
+  /// Why runc or crun could not create a container, without the prefixes that each layer has added.
+  static func runtimeRefusal(in message: String) -> String? {
+    let layers = #/OCI runtime create failed: (?:runc create failed: )?(?:unable to start container process: )?/#
+    guard let match = message.firstMatch(of: layers) else { return nil }
+    let cause = message[match.range.upperBound...].trimmingPrefix("error during container init: ")
+    return String(cause.hasSuffix(": unknown") ? cause.dropLast(": unknown".count) : cause)
   }
 
   /// runc and crun quote a program that they cannot run. If a whole command line was given as the program's name, this

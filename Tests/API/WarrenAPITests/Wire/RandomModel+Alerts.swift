@@ -76,6 +76,9 @@ extension RandomModel {
     condition.services = texts()
     condition.stacks = texts()
     condition.isSilenced = bool()
+    condition.actions = list {
+      SuggestedAction($0.pick(SuggestedAction.Kind.allCases), $0.text(), isWholeStep: $0.bool())
+    }
     var value = AlertNotice(condition)
     value.endedAt = optional { $0.time() }
     value.isDelivered = bool()

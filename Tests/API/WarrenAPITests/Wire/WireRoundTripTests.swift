@@ -58,7 +58,7 @@ struct WireRoundTripTests {
     "Usage.name", "Usage.cpu_percent", "Usage.tasks", "Image.recorded_at", "Image.is_local", "Stack.data_places",
     "Volume.last_backup_at", "Service.image_check", "Service.state", "Volume.standby_status",
     "Operation.progress", "Operation.done_bytes", "Operation.total_bytes", "StackDeploy.failed",
-    "StackDeploy.changed_keys",
+    "StackDeploy.changed_keys", "Task.node_down", "Volume.node_down", "Service.new_image_tried",
     "Volume.deleted_at", "Volume.empty", "Image.defaults", "Image.platform",
     // These fields hold only what a node keeps of a volume. The round trip still compares that part.
     "DataLocation.trashed", "Undelete.trashed", "Volume.notes",

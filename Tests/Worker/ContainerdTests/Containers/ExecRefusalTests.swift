@@ -43,6 +43,13 @@ import Testing
   ])
   func anUnrelatedErrorIsNotParsedAsAFailureToStartTheCommand(words: String) { #expect(ExecRefusal(words) == nil) }
 
+  @Test func aFailureToCreateAContainerBeginsWithItsCause() {
+    let cause = #"exec: "app": executable file not found in $PATH"#
+    let layers = "failed to create shim task: OCI runtime create failed: runc create failed: "
+    #expect(WarrenError.runtimeRefusal(in: "\(layers)unable to start container process: \(cause): unknown") == cause)
+    #expect(WarrenError.runtimeRefusal(in: "no such container") == nil)
+  }
+
   @Test func aCommandLineThatWasGivenAsAProgramIsNotQuoted() {
     let start = "OCI runtime create failed: unable to start container process: "
     let said = WarrenError.withoutArguments(
