@@ -203,6 +203,18 @@ import WarrenProto
     #expect(lines[2] == String(repeating: "n", count: 80) + "   a b [31m")
   }
 
+  @Test func `A narrow terminal moves the note below its row, and then drops columns`() {
+    func table(room: Int?) -> String {
+      TextTable.render(
+        header: ["NAME", "AGE", "NOTE"], rows: [["database", "1d", "is down"], ["web", "2d", ""]], room: room,
+        narrowing: TextTable.Narrowing(note: "NOTE", drops: ["AGE"]))
+    }
+    #expect(table(room: nil) == "NAME       AGE   NOTE\ndatabase   1d    is down\nweb        2d\n")
+    #expect(table(room: 24) == table(room: nil))
+    #expect(table(room: 23) == "NAME       AGE\ndatabase   1d\n  is down\nweb        2d\n")
+    #expect(table(room: 4) == "NAME\ndatabase\n  is down\nweb\n")
+  }
+
   @Test func `Cluster info uses the same wording as the original Go implementation`() {
     let info = Warren_V1_GetClusterInfoResponse.with {
       $0.leaderID = "manager-1"

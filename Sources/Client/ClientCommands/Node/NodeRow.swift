@@ -9,6 +9,8 @@ struct NodeRow: ListDisplayable {
   static let header = [
     "ID", "ROLE", "STATUS", "CPU", "MEMORY", "AVAILABILITY", "VERSION", "RUNTIME", "RESERVED", "MESSAGE",
   ]
+  static let narrowing = TextTable.Narrowing(
+    note: "MESSAGE", drops: ["RUNTIME", "RESERVED", "VERSION", "MEMORY", "AVAILABILITY"])
   static let emptyText = "No nodes found"
 
   let node: Warren_V1_Node

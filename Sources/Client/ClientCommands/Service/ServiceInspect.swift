@@ -17,7 +17,7 @@ struct ServiceInspect: AsyncParsableCommand {
     let answer = try await options.call { try await $0.getService(.with { $0.id = name }, options: $1) }
     let head = [
       ("Name", answer.service.spec.name), ("ID", answer.service.id),
-      ("Replicas", "\(answer.tally.running)/\(answer.tally.desired)"),
+      ("Replicas", "\(answer.tally.running)/\(answer.tally.desired)\(answer.tally.troubleWords)"),
       ("Virtual IP", answer.service.virtualIp), ("Waits", answer.service.waitingWords),
     ]
     try format.print(answer.service, id: answer.service.id, head: head)

@@ -7,6 +7,7 @@ import WarrenProto
 
 struct ServiceRow: ListDisplayable {
   static let header = ["NAME", "REPLICAS", "IMAGE", "ID", "PORTS", "AGE"]
+  static let narrowing = TextTable.Narrowing(drops: ["AGE", "PORTS"])
   static let emptyText = "No services found"
 
   let service: Warren_V1_Service
@@ -24,6 +25,7 @@ struct ServiceRow: ListDisplayable {
 
   private var standing: String {
     if service.deleting { return " (deleting)" }
+    if !service.tally.troubleWords.isEmpty { return service.tally.troubleWords }
     if service.control.stopped { return " (stopped)" }
     if !service.waitingFor.isEmpty { return " (\(service.waitingWords))" }
     if let next = service.nextRunWords { return " (\(next))" }

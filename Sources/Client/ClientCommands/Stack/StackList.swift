@@ -21,18 +21,26 @@ struct StackList: AsyncParsableCommand {
     let services: [Warren_V1_Service]
     let summary: Warren_V1_StackSummary
 
-    private var running: UInt32 { services.reduce(0) { $0 + $1.tally.running } }
-    private var desired: UInt32 { services.reduce(0) { $0 + $1.tally.desired } }
+    private var tally: Warren_V1_ServiceTally {
+      services.map(\.tally).reduce(into: Warren_V1_ServiceTally()) { sum, part in
+        sum.running += part.running
+        sum.desired += part.desired
+        sum.crashing += part.crashing
+        sum.unknown += part.unknown
+      }
+    }
 
     var cells: [String] {
-      [identifier, "\(services.count)", "\(running)/\(desired)", summary.commit.orDash, summary.follow.orDash]
+      let tasks = "\(tally.running)/\(tally.desired)\(tally.troubleWords)"
+      return [identifier, "\(services.count)", tasks, summary.commit.orDash, summary.follow.orDash]
     }
 
     var message: Google_Protobuf_Struct {
       Google_Protobuf_Struct(fields: [
         "name": .init(stringValue: identifier),
         "services": .init(listValue: .init(values: services.map { .init(stringValue: $0.spec.name) })),
-        "running": .init(numberValue: Double(running)), "desired": .init(numberValue: Double(desired)),
+        "running": .init(numberValue: Double(tally.running)), "desired": .init(numberValue: Double(tally.desired)),
+        "crashing": .init(numberValue: Double(tally.crashing)), "unknown": .init(numberValue: Double(tally.unknown)),
         "commit": .init(stringValue: summary.commit), "follow": .init(stringValue: summary.follow),
       ])
     }

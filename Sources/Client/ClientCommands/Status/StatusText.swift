@@ -12,6 +12,7 @@ enum StatusText {
   private static let mostInBrief = 10
   private static let mostIncidents = 5
   private static let mostLosses = 3
+  private static let mostResumptions = 3
 
   static func render(_ status: Warren_V1_GetStatusResponse, all: Bool) -> String {
     let size = "\(counted(status.nodes, "node")), \(counted(status.services, "service"))"
@@ -46,6 +47,8 @@ enum StatusText {
     if !status.skippedStacks.isEmpty {
       let stacks = status.skippedStacks.map { "\($0.name) (\($0.follow.trimmingPrefix("skipped: ")))" }
       lines.append("Not deployed from git: \(stacks.abridgedList)")
+      let resumable = status.skippedStacks.filter { !$0.resume.isEmpty }.prefix(all ? .max : mostResumptions)
+      lines += resumable.map { "  To resume \($0.name): \($0.resume)" }
     }
     lines += status.silences.map { "Silenced: \(describe($0))" }
     if status.hasForecast { lines += losses(status.forecast, inFull: all || total == 0) }

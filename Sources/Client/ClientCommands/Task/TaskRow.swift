@@ -4,6 +4,7 @@ import WarrenProto
 
 struct TaskRow: ListDisplayable {
   static let header = ["ID", "NAME", "NODE", "STATE", "SINCE", "RESTARTS", "ADDRESS", "MESSAGE"]
+  static let narrowing = TextTable.Narrowing(note: "MESSAGE", drops: ["ADDRESS", "RESTARTS", "SINCE", "ID"])
   static let emptyText = "No tasks found"
 
   let task: Warren_V1_Task
@@ -13,7 +14,8 @@ struct TaskRow: ListDisplayable {
   var cells: [String] {
     let status = task.status
     return [
-      task.id, task.displayName, task.nodeID.orDash, status.stateWords, TimeText.age(of: status.since),
+      task.id, task.displayName, task.nodeID.orDash, task.nodeDown ? "unknown" : status.stateWords,
+      TimeText.age(of: status.since),
       "\(status.attempt)", status.address.orDash,
       ([occasion, explanation, lastExit, networkNote, copyNote] + status.warnings.suffix(2))
         .filter { !$0.isEmpty }.joined(separator: "; "),
@@ -27,7 +29,7 @@ struct TaskRow: ListDisplayable {
 
   /// The task's status message. If that is empty, describes any problem with the task's node, network or volumes.
   private var explanation: String {
-    let words = task.status.explanation
+    let words = task.nodeDown ? "" : task.status.explanation
     guard words.isEmpty, !task.status.state.isTerminal, let node else { return words }
     if node.state == .down {
       let state = "node \(node.id) is \(node.statusWord)"

@@ -25,6 +25,7 @@ struct VolumeRow: ListDisplayable {
   var note: String {
     if volume.unknown { return "unknown to the cluster; adopt or delete it by its id" }
     if volume.hold == .lost { return "was on a lost machine; see: warren backup restore --lost" }
+    if volume.nodeDown, volume.standbyStatus.note == nil { return "node \(volume.nodeID) is down" }
     if volume.missing { return "its data is missing on its node" + (pathNote.map { "; \($0)" } ?? "") }
     if volume.hasTransfer { return "being \(volume.transfer.action)" }
     if volume.hasSuperseded {

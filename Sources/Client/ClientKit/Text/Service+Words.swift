@@ -17,6 +17,14 @@ extension Warren_V1_Service {
   package var waitingWords: String { waitingFor.isEmpty ? "" : "starts after \(waitingFor.joined(separator: ", "))" }
 }
 
+extension Warren_V1_ServiceTally {
+  /// What follows `running/desired` when those numbers alone would mislead, such as ` (1 crashing)`; otherwise empty.
+  package var troubleWords: String {
+    let parts = [(crashing, "crashing"), (unknown, "unknown")].filter { $0.0 > 0 }.map { "\($0) \($1)" }
+    return parts.isEmpty ? "" : " (\(parts.joined(separator: ", ")))"
+  }
+}
+
 extension Warren_V1_ServiceSpec {
   package var isGlobal: Bool {
     if case .global = mode { return true }

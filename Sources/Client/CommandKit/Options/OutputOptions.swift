@@ -15,9 +15,11 @@ package struct OutputOptions: ParsableArguments {
   /// Whether the output is human-readable text, as opposed to JSON, YAML or the ids of `--quiet`.
   package var isText: Bool { output == .table && !quiet }
 
-  /// Renders a list, with a bold header on a terminal.
+  /// Renders a list, on a terminal with a bold header and the columns that fit.
   package func render(_ messages: [some Message], rows: [some ListDisplayable]) throws -> String {
-    try Output.render(messages, rows: rows, format: output, quiet: quiet, bold: Terminal.Stream.output.takesStyles)
+    try Output.render(
+      messages, rows: rows, format: output, quiet: quiet, bold: Terminal.Stream.output.takesStyles,
+      room: Terminal.size(of: .output).map { Int($0.columns) })
   }
 
   /// Renders a list with one row for each message.

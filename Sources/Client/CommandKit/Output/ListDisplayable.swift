@@ -3,10 +3,16 @@ package protocol ListDisplayable: Sendable {
   static var header: [String] { get }
   /// The text for an empty list, such as `No services found`.
   static var emptyText: String { get }
+  /// What the table gives up on a terminal that is too narrow for it.
+  static var narrowing: TextTable.Narrowing { get }
   /// One cell per column of `header`.
   var cells: [String] { get }
   /// The value that `-q` prints for this row.
   var identifier: String { get }
+}
+
+extension ListDisplayable {
+  package static var narrowing: TextTable.Narrowing { TextTable.Narrowing() }
 }
 
 extension String {

@@ -5,8 +5,10 @@ import Yams
 /// Formats API messages for printing. All commands use it.
 package enum Output {
   /// Renders a list. JSON and YAML are arrays of the API's messages; `quiet` prints one identifier per line.
+  /// - Parameter room: the width of the terminal that a table has to fit.
   package static func render<Row: ListDisplayable>(
-    _ payload: [some Message], rows: [Row], format: OutputFormat, quiet: Bool = false, bold: Bool = false
+    _ payload: [some Message], rows: [Row], format: OutputFormat, quiet: Bool = false, bold: Bool = false,
+    room: Int? = nil
   ) throws -> String {
     switch format {
     case .json: return PrettyJSON.format(try array(payload)) + "\n"
@@ -14,7 +16,9 @@ package enum Output {
     case .yaml: return try payload.isEmpty ? yaml("[]") : payload.map { try yaml(try array([$0])) }.joined()
     case .table where quiet: return rows.map { $0.identifier + "\n" }.joined()
     case .table where rows.isEmpty: return Row.emptyText + "\n"
-    case .table: return TextTable.render(header: Row.header, rows: rows.map(\.cells), bold: bold)
+    case .table:
+      return TextTable.render(
+        header: Row.header, rows: rows.map(\.cells), bold: bold, room: room, narrowing: Row.narrowing)
     }
   }
 

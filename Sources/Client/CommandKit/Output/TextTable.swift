@@ -2,20 +2,43 @@ import WarrenAPI
 
 /// Formats a table with space-aligned columns. Cells are never truncated, because scripts read names and ids from them.
 package enum TextTable {
-  package static func render(header: [String], rows: [[String]], bold: Bool = false) -> String {
+  package struct Narrowing: Sendable {
+    /// The column whose text moves to a line of its own below each row. It goes first.
+    let note: String?
+    /// The columns that are then dropped, in this order, until the table fits.
+    let drops: [String]
+
+    package init(note: String? = nil, drops: [String] = []) {
+      self.note = note
+      self.drops = drops
+    }
+  }
+
+  private static let gap = 3
+
+  /// - Parameter room: the terminal's width; nil for a pipe, which gets all columns.
+  package static func render(
+    header: [String], rows: [[String]], bold: Bool = false, room: Int? = nil, narrowing: Narrowing = Narrowing()
+  ) -> String {
     let rows = rows.map { $0.map(singleLine) }
     let widths = header.indices.map { column in ([header] + rows).map { width($0[column]) }.max() ?? 0 }
+    var columns = Array(header.indices)
+    for name in [narrowing.note].compactMap(\.self) + narrowing.drops {
+      guard let room, columns.reduce(-gap, { $0 + widths[$1] + gap }) > room else { break }
+      columns.removeAll { header[$0] == name }
+    }
+    let note = header.indices.first { header[$0] == narrowing.note && !columns.contains($0) }
     func line(_ cells: [String]) -> String {
-      var text = ""
-      for (column, cell) in cells.enumerated() {
-        text += cell
-        if column < cells.count - 1 { text += String(repeating: " ", count: widths[column] - width(cell) + 3) }
-      }
+      var text = columns.map { cells[$0] + String(repeating: " ", count: widths[$0] - width(cells[$0]) + gap) }.joined()
       while text.last == " " { text.removeLast() }
       return text
     }
-    let head = line(header)
-    return ([bold ? ANSI.bold(head) : head] + rows.map(line)).map { $0 + "\n" }.joined()
+    var lines = [bold ? ANSI.bold(line(header)) : line(header)]
+    for row in rows {
+      lines.append(line(row))
+      if let note, !row[note].isEmpty { lines.append("  \(row[note])") }
+    }
+    return lines.map { $0 + "\n" }.joined()
   }
 
   /// Makes text safe for one cell. Line feeds or escape sequences from a registry or a container would break the row or

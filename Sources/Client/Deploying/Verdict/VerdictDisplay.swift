@@ -36,6 +36,10 @@ struct VerdictDisplay {
         reason: service.setbacks.first?.text ?? service.steps.first ?? delay)
       printers[service.name] = printer
     }
+    // `up -d` reports a dependency only while another service waits for it.
+    for name in Set(printers.keys).subtracting(verdict.progress.map(\.name)).sorted() {
+      printers[name]?.show(name: name, done: 1, of: 1, count: "started", reason: nil)
+    }
   }
 }
 
