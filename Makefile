@@ -104,7 +104,7 @@ reference: ## regenerate docs/reference/cli.md
 screenshot: ## regenerate docs/images/dashboard.png; as root
 	@scripts/dependencies.sh run test browser
 	scripts/debug-build.sh --product warren
-	test/e2e/run.sh .build/debug/warren 1 dashboard-night
+	test/e2e/run.sh .build/debug/warren 1 dashboard-power-cut
 	cp .build/screenshots/readme.png docs/images/dashboard.png
 
 site: ## the manual as a site with search, in .build/site/html; REPOSITORY_URL is where its links to source files lead

@@ -26,8 +26,8 @@ let packaging = ["control", "postinst", "postrm", "prerm", "warren.service", "fo
 let dashboardAssets = [
   "index.html", "icon.svg", "touch.png", "manifest.json", "style.css", "actions.js", "advice.js", "ansi.js", "app.js",
   "chart.js", "charts.js", "dom.js", "lists.js", "logbuffer.js", "login.js", "logpane.js", "logs.js", "network.js",
-  "nodes.js", "overview.js", "problems.js", "scales.js", "server.js", "services.js", "stacks.js", "state.js",
-  "widgets.js",
+  "nodes.js", "overview.js", "placement.js", "problems.js", "scales.js", "server.js", "services.js", "stacks.js",
+  "state.js", "widgets.js",
 ]
 
 extension Target.Dependency {

@@ -1,5 +1,5 @@
 // Unit tests of the dashboard's modules that need no browser: node --test test/dashboard/modules.test.mjs
-import { deepEqual, equal, ok } from 'node:assert/strict';
+import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
@@ -12,6 +12,7 @@ process.env.TZ = 'Europe/Berlin';
 const { pointAt, timeTicks, unbrokenRuns, valueTicks } = await load('scales');
 const { exactTime, justBefore, LogBuffer } = await load('logbuffer');
 const { pieces } = await load('ansi');
+const { readEvents } = await load('server');
 
 test('a scale has round values that reach the peak', () => {
   deepEqual(valueTicks(4), [0, 1, 2, 3, 4]);
@@ -101,4 +102,18 @@ test('colours are kept, and every other sequence is dropped', () => {
     ['rgb', null, false],
     ['ok', 'green', false],
   ]);
+});
+
+test('a feed that falls silent fails within a minute', async (context) => {
+  const timers = [];
+  context.mock.method(globalThis, 'setTimeout', (run, delay, value) => timers.push({ delay, end: () => run(value) }));
+  context.mock.method(globalThis, 'clearTimeout', () => {});
+  const body = new ReadableStream({ start: (stream) => stream.enqueue(Buffer.from('event: status\ndata: 1\n\n')) });
+  const events = [];
+  const reading = readEvents({ body }, (...event) => events.push(event));
+  await new Promise(setImmediate);
+  deepEqual(events, [['status', 1]]);
+  ok(timers.at(-1).delay < 60_000);
+  timers.at(-1).end();
+  await rejects(reading, /does not answer/);
 });

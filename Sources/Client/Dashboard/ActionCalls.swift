@@ -9,6 +9,9 @@ struct ActionCalls {
   let client: WarrenClient
   let call: CallOptions
 
+  private var plans: ActionPlans { ActionPlans(client: client, call: call) }
+  private var updates: UpdateCalls { UpdateCalls(client: client, call: call) }
+
   func perform(_ action: DashboardAction, on target: String, value: UInt32) async throws -> ActionReceipt {
     switch action {
     case .scale: try receipt([try await client.scaleService(target, to: value).service.wire])
@@ -27,9 +30,14 @@ struct ActionCalls {
     case .rollBackData: try await rollBackData(of: target, from: UInt64(value))
     case .backUpStack: ActionReceipt(work: .backup(stack: target))
     case .backUpAll: ActionReceipt(work: .backup(stack: ""))
-    case .checkStack: try Self.summary(of: try await checkImages(ofStack: target))
-    case .checkAll: try Self.summary(of: try await checkImages(ofStack: ""))
-    case .updateAll: try await updateAll()
+    case .checkStack: try await updates.check(stack: target)
+    case .checkAll: try await updates.check(stack: "")
+    case .planStackUpdate: try await updates.plan(stack: target)
+    case .planUpdateAll: try await updates.plan(stack: "")
+    case .updateAll: try await updates.updateAll()
+    case .planRollback: ActionReceipt(notes: try await plans.rollback(ofService: target, to: UInt64(value)))
+    case .planStackRollback: ActionReceipt(notes: try await plans.rollback(ofStack: target))
+    case .planDrain: ActionReceipt(notes: try await plans.drain(of: target))
     case .silence: try await silence(target, hours: value)
     case .drain: try await change(node: target, to: .drain)
     case .activate: try await change(node: target, to: .active)
@@ -75,37 +83,6 @@ struct ActionCalls {
     return ActionReceipt(notes: plan + [request.rollbackQuestion])
   }
 
-  private func checkImages(ofStack stack: String) async throws -> [Warren_V1_ImageCheck] {
-    try await client.call(needing: .resilience) { try await $0.checkImages(.with { $0.stack = stack }) }.checks
-  }
-
-  /// - Throws: if an image could not be checked, because the summary is then no answer.
-  private static func summary(of checks: [Warren_V1_ImageCheck]) throws -> ActionReceipt {
-    let new = checks.filter(\.hasNewSince).map(\.service)
-    let tags = checks.filter { !($0.newerTag + $0.newerMajorTag).isEmpty }.map(\.service)
-    let news =
-      (new.isEmpty ? [] : ["There are new images for \(new.abridgedList)."])
-      + (tags.isEmpty ? [] : ["Newer tags exist for \(tags.abridgedList); change them in the Compose file."])
-    let problems = problems(of: checks)
-    guard problems.isEmpty else { throw WarrenError(.failedPrecondition, (problems + news).joined(separator: "\n")) }
-    return ActionReceipt(notes: (new.isEmpty ? ["No new image was found."] : []) + news)
-  }
-
-  private static func problems(of checks: [Warren_V1_ImageCheck]) -> [String] {
-    checks.filter { !$0.problem.isEmpty }.prefix(5).map { "\($0.service) could not be checked: \($0.problem)" }
-  }
-
-  private func updateAll() async throws -> ActionReceipt {
-    let checks = try await checkImages(ofStack: "")
-    let outdated = Set(checks.filter(\.hasNewSince).map(\.service))
-    if outdated.isEmpty { return try Self.summary(of: checks) }
-    let services = try await client.allServices(call).filter { outdated.contains($0.spec.name) && !$0.control.stopped }
-    let untouched = outdated.subtracting(services.filter { $0.stack != nil }.map(\.spec.name))
-    return ActionReceipt(
-      notes: untouched.isEmpty ? [] : ["Left out, because stopped or in no stack: \(untouched.abridgedList)."],
-      work: .updates(stacks: Set(services.compactMap(\.stack)).sorted(), problems: Self.problems(of: checks)))
-  }
-
   private func silence(_ target: String, hours: UInt32) async throws -> ActionReceipt {
     let request = Warren_V1_SilenceAlertsRequest.with {
       $0.target = target
@@ -124,6 +101,7 @@ struct ActionCalls {
     guard availability == .drain else { return ActionReceipt() }
     // Its tasks have left once every service is whole again.
     let names = Set(try await client.allTasks(service: "", node: node, currentOnly: false, call).map(\.serviceName))
-    return try receipt(try await client.allServices(call).filter { names.contains($0.spec.name) })
+    let services = try await client.allServices(call).filter { names.contains($0.spec.name) }
+    return ActionReceipt(work: .drain(node: node, services))
   }
 }

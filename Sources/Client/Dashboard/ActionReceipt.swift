@@ -8,13 +8,14 @@ package struct ActionReceipt: Sendable {
     case operation(Warren_V1_Operation)
     /// An empty name means all stacks.
     case backup(stack: String)
-    /// `problems` says which images could not be checked.
-    case updates(stacks: [String], problems: [String])
+    case updates(servicesByStack: [String: [String]])
+    /// The services are those that have tasks on the node.
+    case drain(node: String, [Warren_V1_Service])
 
     /// False for work that the dashboard's process has to drive.
     var hasBegun: Bool {
       switch self {
-      case .convergence, .operation: true
+      case .convergence, .operation, .drain: true
       case .backup, .updates: false
       }
     }

@@ -16,7 +16,8 @@ struct ActionWork: Sendable {
     case .convergence(let services): try await converge(services)
     case .operation(let operation): try await finish(operation)
     case .backup(let stack): try await backUp(stack)
-    case .updates(let stacks, let problems): try await update(stacks, after: problems)
+    case .updates(let servicesByStack): try await update(servicesByStack)
+    case .drain(let node, let services): try await drain(node, of: services)
     }
   }
 
@@ -40,6 +41,18 @@ struct ActionWork: Sendable {
     }
   }
 
+  private func drain(_ node: String, of services: [Warren_V1_Service]) async throws -> OutcomeEvent {
+    var outcome = try await converge(services)
+    let tasks = try await client.allTasks(service: "", node: node, currentOnly: true, call)
+    let staying = tasks.filter { $0.isPinned && !$0.status.state.isTerminal }.map(\.displayName)
+    let data = try await client.allVolumes(paths: true, call).volumes.filter { $0.nodeID == node && !$0.hasShared }
+    let stopped = try await client.status(call).drainedServices
+    let left = [("Tasks still on \(node)", staying), ("Data still on \(node)", data.map(\.name)), ("Stopped", stopped)]
+    let lines = left.filter { !$0.1.isEmpty }.map { "\($0): \($1.abridgedList)." }
+    outcome.text = ([outcome.text] + lines).filter { !$0.isEmpty }.joined(separator: "\n")
+    return outcome
+  }
+
   private func finish(_ started: Warren_V1_Operation) async throws -> OutcomeEvent {
     var operation = started
     while [.running, .cancelling].contains(operation.state) {
@@ -60,12 +73,16 @@ struct ActionWork: Sendable {
   }
 
   /// One at a time, because a rehearsal runs a second copy of its stack.
-  private func update(_ stacks: [String], after problems: [String]) async throws -> OutcomeEvent {
-    var lines = problems
-    var hasFailed = !problems.isEmpty
-    for stack in stacks {
+  private func update(_ servicesByStack: [String: [String]]) async throws -> OutcomeEvent {
+    var lines: [String] = []
+    var hasFailed = false
+    for (stack, services) in servicesByStack.sorted(on: \.key) {
+      let request = Warren_V1_StartUpdateRequest.with {
+        $0.stack = stack
+        $0.services = services
+      }
       var outcome: OutcomeEvent
-      do { outcome = try await finish(try await client.startUpdate(.with { $0.stack = stack }, call)) } catch {
+      do { outcome = try await finish(try await client.startUpdate(request, call)) } catch {
         outcome = OutcomeEvent(text: WarrenError.message(of: error), succeeded: false)
       }
       lines.append("\(stack): \(outcome.text)")

@@ -16,18 +16,20 @@ package enum DashboardAction: String, CaseIterable, Sendable {
   /// Rolls a stack back. The action's value is the deploy number that the page shows as current. The rollback is
   /// refused if there has been a later deploy, so an outdated page cannot undo it.
   case rollBackStack = "rollback-stack"
-  /// Returns the plan and the question of `rollBackData`, and changes nothing.
-  case planDataRollback = "plan-data-stack"
   /// Returns a stack and its data to the latest copy that an update has kept. The value is that of `rollBackStack`.
   case rollBackData = "rollback-data-stack"
   case backUpStack = "backup-stack"
   /// Asks the registries for new images.
   case checkStack = "check-stack"
-  /// These cover all stacks, and ignore their name.
+  /// These cover all stacks, and ignore their name. `updateAll` takes the images that the last check has found.
   case checkAll = "check-all", updateAll = "update-all", backUpAll = "backup-all"
   /// Silences alerts. The action's value is a number of hours; 0 ends the silence.
   case silence
   case drain, activate
+  /// Each of these returns the question of the action that its name ends with, and changes no service.
+  case planRollback = "plan-rollback", planStackRollback = "plan-rollback-stack"
+  case planDataRollback = "plan-rollback-data-stack"
+  case planStackUpdate = "plan-update-stack", planUpdateAll = "plan-update-all", planDrain = "plan-drain"
 
   var needsValue: Bool { [.scale, .rollBack, .rollBackStack, .rollBackData, .silence].contains(self) }
 
@@ -36,14 +38,14 @@ package enum DashboardAction: String, CaseIterable, Sendable {
     switch self {
     case .scale, .restart: "UpdateService"
     case .restartContainers, .start, .stop, .startStack, .stopStack, .restartStack: "ControlServices"
-    case .promote, .rollBack: "ChangeRollout"
+    case .promote, .rollBack, .planRollback: "ChangeRollout"
     // A viewer may check too, but the result is then not stored for the page.
-    case .updateStack, .updateAll, .checkStack, .checkAll: "StartUpdate"
+    case .updateStack, .updateAll, .checkStack, .checkAll, .planStackUpdate, .planUpdateAll: "StartUpdate"
     case .planDataRollback, .rollBackData: "StartRestore"
-    case .rollBackStack: "RollBackStack"
+    case .rollBackStack, .planStackRollback: "RollBackStack"
     case .backUpStack, .backUpAll: "RunBackup"
     case .silence: "SilenceAlerts"
-    case .drain, .activate: "UpdateNode"
+    case .drain, .activate, .planDrain: "UpdateNode"
     }
   }
 }

@@ -16,6 +16,7 @@ struct DashboardAsset {
     "network.js": PackageResources.network_js,
     "nodes.js": PackageResources.nodes_js,
     "overview.js": PackageResources.overview_js,
+    "placement.js": PackageResources.placement_js,
     "problems.js": PackageResources.problems_js,
     "scales.js": PackageResources.scales_js,
     "server.js": PackageResources.server_js,

@@ -18,14 +18,20 @@ struct DashboardFeeds: Sendable {
     case .cluster: await run(objects, beside: [secrets, managers, status, usage])
     case .overview(let days): await run({ await history.headlines(days: days) }, beside: [backups, hosts, disks])
     case .peers: await peers()
-    case .volumes: await run(volumes, beside: [standbys])
+    case .volumes: await run(volumes, beside: [{ await data { $0.hasStandbyStatus } }])
     case .events(let days, let isNotable): await history.events(days: days, isNotable: isNotable)
     case .service(let name): await service(name)
     case .stack(let name, let days):
-      let own: [@Sendable () async -> Void] = [{ await stack(name) }, { await operation(ofStack: name) }]
-      await run({ await history.timeline(of: .stack(name), days: days) }, beside: own + [backups, standbys, hosts])
+      let own: [@Sendable () async -> Void] = [
+        { await stack(name) }, { await operation(ofStack: name) },
+        { await data { $0.lastUsers.contains { $0.stack == name } || $0.labels[ServiceSpec.stackLabel] == name } },
+      ]
+      await run({ await history.timeline(of: .stack(name), days: days) }, beside: own + [backups, hosts])
     case .node(let name, let days):
-      await run({ await history.timeline(of: .node(name), days: days) }, beside: [disks, { await loss(of: name) }])
+      let own: [@Sendable () async -> Void] = [
+        { await loss(of: name) }, { await data { [$0.nodeID, $0.standbyStatus.nodeID].contains(name) } },
+      ]
+      await run({ await history.timeline(of: .node(name), days: days) }, beside: own + [disks])
     case .moment(let subject, let time): await history.events(of: subject, around: time)
     case .history(let subject, let days): await history.usage(of: subject, days: days)
     case .logs(let subject, let lines):
@@ -86,16 +92,15 @@ struct DashboardFeeds: Sendable {
   /// Sends the volumes to the browser. Their sizes are costly to measure, so they are refreshed less often than the
   /// status of their standby copies.
   private func volumes() async {
-    await parts.follow("volumes", watching: [.volume], every: .seconds(60)) {
-      try await client.allVolumes(sizes: true, call).json()
+    await parts.follow("volumes", watching: [.volume, .node], every: .seconds(60)) {
+      try await client.allVolumes(sizes: true, paths: true, call).json()
     }
   }
 
-  private func standbys() async {
-    await parts.follow("standbys", every: .seconds(2)) {
-      var list = try await client.allVolumes(paths: true, call)
-      list.volumes.removeAll { !$0.hasStandbyStatus }
-      return try list.json()
+  /// Sends some volumes and paths, without their sizes. It polls, because no event reports the age of a standby.
+  private func data(where isWanted: @Sendable (Warren_V1_Volume) -> Bool) async {
+    await parts.follow("data", every: .seconds(2)) {
+      try await client.allVolumes(paths: true, call).volumes.filter(isWanted).map(EncodableMessage.init).json()
     }
   }
 

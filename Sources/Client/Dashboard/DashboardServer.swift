@@ -57,7 +57,9 @@ package struct DashboardServer: Sendable {
     var server = HTTPServer(connectionLimit: Self.connectionLimit, timeout: .seconds(10), logger: logger) {
       await routes.respond(to: $0.head)
     }
-    server.prepare = { try $0.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: tls)) }
+    server.prepare = {
+      try $0.pipeline.syncOperations.addHandlers(PlainHTTPRefusal(), NIOSSLServerHandler(context: tls))
+    }
     try await server.run(on: descriptor) { _ in listening() }
   }
 }

@@ -65,11 +65,11 @@ struct LogPages: Sendable {
     return onNode(page)
   }
 
-  /// The last lines of the whole log that contain the text, ignoring case.
+  /// The last lines of the whole log that contain the text as the page shows them, ignoring case.
   func lastMatches(of text: String, count: Int) async throws -> Page {
     let wanted = text.lowercased()
     var page = try await read(.init()) { lines, line in
-      if String(decoding: line.line, as: UTF8.self).lowercased().contains(wanted) { lines.append(line) }
+      if ShownText.of(line.line).lowercased().contains(wanted) { lines.append(line) }
       if lines.count > 2 * count + 1 { lines.removeFirst(count) }
       return true
     }

@@ -52,6 +52,40 @@ import WarrenProto
     #expect(try ServiceEvent(service, tasks: []).json() == #"{"revisions":[\#(second),\#(first)],"tasks":[]}"#)
   }
 
+  @Test func `A container that is stopped for an update has not crashed`() {
+    var task = Warren_V1_Task()
+    task.desiredState = .shutdown
+    task.retiredAt.seconds = 10
+    task.status.state = .shutdown
+    task.status.lastExit = .with {
+      $0.code = 143
+      $0.cause = .exited
+      $0.at.seconds = 11
+      $0.lastLines = ["bye"]
+    }
+    #expect(StackEvent(.init(), tasks: [task]).crashes.isEmpty)
+    task.crashes.count = 1
+    task.status.lastExit.at.seconds = 9
+    #expect(StackEvent(.init(), tasks: [task]).crashes.count == 1)
+  }
+
+  @Test func `A night of crashes is one mark, and hides no deploy`() {
+    let events = (0..<600).map { (minute: Int64) in
+      Warren_V1_Event.with {
+        $0.at.seconds = 50_000 + 60 * minute
+        $0.kind = minute == 5 ? .stack : .task
+        $0.action = minute == 5 ? "deployed" : "crashed"
+      }
+    }
+    let marks = ChartMark.merging(events, since: .epoch)
+    #expect(marks.map(\.kind) == [.crash, .deploy] && marks.map(\.count) == [599, 1])
+  }
+
+  @Test func `A search sees a line without its escape sequences`() {
+    let line = "/cart \u{1B}[1;31m500\u{1B}[0m \u{1B}]0;title\u{07}é\u{1B}]8;;x\u{1B}\\!\u{1B}"
+    #expect(ShownText.of(Array(line.utf8)) == "/cart 500 é!")
+  }
+
   @Test func `A failure event with a multi-line message is encoded as one line of JSON`() throws {
     let json = try FailureEvent(part: "logs", message: "a \"b\"\nc").json()
     #expect(json == #"{"message":"a \"b\"\nc","part":"logs"}"#)

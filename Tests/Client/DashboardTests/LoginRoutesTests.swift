@@ -88,10 +88,10 @@ private struct Site: Sendable {
   /// Each feed, with the events that it must send before the test stops reading.
   private static let feeds: [String: [String]] = [
     "cluster": ["objects", "secrets", "managers", "status", "usage"], "overview": ["hosts", "events"],
-    "volumes": ["volumes", "standbys"], "events": ["events"], "service?name=shop_web": ["service"],
-    "stack?name=shop": ["stack", "operations", "hosts", "standbys"], "stack-history-1?name=shop": ["history"],
+    "volumes": ["volumes", "data"], "events": ["events"], "service?name=shop_web": ["service"],
+    "stack?name=shop": ["stack", "operations", "hosts", "data"], "stack-history-1?name=shop": ["history"],
     "service-history-7?name=shop_web": ["history"], "logs?name=shop_web&search=x": ["searched"],
-    "stack-logs?name=shop&search=x": ["searched"], "peers": ["caller"], "node?name=m1": ["events"],
+    "stack-logs?name=shop&search=x": ["searched"], "peers": ["caller"], "node?name=m1": ["events", "data"],
     "node-history-1?name=m1": ["history"], "stack-logs?name=shop&count=5": ["page"],
     "stack-moment?name=shop&at=2027-01-01T00:00:00Z": ["events"],
   ]
@@ -99,7 +99,7 @@ private struct Site: Sendable {
   private static func path(of action: DashboardAction, inStack stack: String) -> String {
     let name =
       switch action {
-      case .drain, .activate: "m1"
+      case .drain, .activate, .planDrain: "m1"
       case .silence: "stack/\(stack)"
       default: action.rawValue.hasSuffix("-stack") ? stack : "\(stack)_web"
       }
@@ -148,10 +148,20 @@ private struct Site: Sendable {
     }
   }
 
+  @Test func anErrorSuggestsOnlyNamesThatTheCallerMaySee() async throws {
+    try await Site.run { site in
+      for (role, names) in [(IssuedContext.Role.admin, "blog_web or shop_web"), (.deployer, "shop_web")] {
+        let token = try await site.logIn(role, "\(role)", stacks: role == .deployer ? ["shop"] : [])
+        let answer = try await site.ask(.post, "/actions/stop?name=web", with: token)
+        #expect(answer.body.contains("did you mean \(names)?"), "\(answer.body)")
+      }
+    }
+  }
+
   @Test(arguments: IssuedContext.Role.allCases)
   func theDashboardOffersEachRoleExactlyTheActionsThatTheManagerAllows(_ role: IssuedContext.Role) async throws {
     let forAdministrators: Set<DashboardAction> = [
-      .backUpStack, .backUpAll, .silence, .drain, .activate, .planDataRollback, .rollBackData,
+      .backUpStack, .backUpAll, .silence, .drain, .activate, .planDataRollback, .rollBackData, .planDrain,
     ]
     let withSpec: Set<DashboardAction> = [.scale, .restart]
     let all = Set(DashboardAction.allCases)
@@ -162,7 +172,8 @@ private struct Site: Sendable {
       for action in DashboardAction.allCases {
         #expect(caller.contains("\"\(action.rawValue)\"") == allowed.contains(action), "\(action)")
         // These first read what a viewer may read, and here find nothing to change.
-        if [.checkStack, .checkAll, .updateAll, .planDataRollback, .rollBackData].contains(action) { continue }
+        let isPlan = action.rawValue.hasPrefix("plan-")
+        if isPlan || [.checkStack, .checkAll, .updateAll, .rollBackData].contains(action) { continue }
         for stack in ["shop", "blog"] {
           let before = site.refusals.count
           let answer = try await site.ask(.post, Self.path(of: action, inStack: stack), with: token)

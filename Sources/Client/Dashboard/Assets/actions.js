@@ -5,6 +5,7 @@ import { state } from './state.js';
 
 const stays = 'They stay stopped until they are started, also after a reboot.';
 // Each action has its verb, its effect, and the label of its number if the user chooses that. One without an effect needs no question.
+// If the server has an action 'plan-ACTION', its answer names what will change.
 const texts = {
   scale: ['Scale', 'Tasks are started or stopped to match.', 'Replicas'],
   restart: ['Restart', 'Its tasks are replaced, by its update policy.'],
@@ -18,14 +19,14 @@ const texts = {
   'restart-stack': ['Restart', 'All its containers stop and start again.'],
   'update-stack': ['Update', 'The new images of its tags are tried on a copy of its data, and then deployed. A failed deploy is rolled back.'],
   'rollback-stack': ['Roll back', 'Its services, secrets and configs return to the previous deploy. Its data stays as it is.'],
-  'rollback-data-stack': ['Roll back with data', 'Planning…'],
+  'rollback-data-stack': ['Roll back with data', 'Its services and data return to the copy that an update has kept.'],
   'check-stack': ['Check for updates'],
   'check-all': ['Check for updates'],
   'update-all': ['Update all', 'Each stack with a new image is updated in turn: tried on a copy of its data, deployed, and rolled back if that fails. This goes on if you close this page.'],
   'backup-all': ['Back up all', 'All data that a backup covers is saved now. The backup goes on if you close this page.'],
   'backup-stack': ['Back up', 'Its data that a backup covers is saved now. The backup goes on if you close this page.'],
   silence: ['Silence', 'No new alert about it is sent in this time. 0 ends the silence.', 'Hours'],
-  drain: ['Drain', 'Its tasks move to other nodes. Tasks whose data is on this node stay.'],
+  drain: ['Drain', 'Its tasks move to other nodes, and it gets no new ones.'],
   activate: ['Activate', 'New tasks may be placed on it again.'],
 };
 
@@ -58,6 +59,7 @@ function confirm(action, name, value, detail) {
   const dialog = document.querySelector('dialog');
   const number = numberLabel && h('input', { type: 'number', min: 0, step: 1, required: true, autofocus: true, value });
   const question = h('p.question', null, effect);
+  const changes = h('p.question.plan');
   const message = h('p.notice', { role: 'alert' });
   const submit = h('button.primary', { type: 'submit', hidden: !effect }, verb);
   const close = h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel');
@@ -71,14 +73,16 @@ function confirm(action, name, value, detail) {
     const { succeeded, text } = await perform(action, query(), (progress) => show('busy', progress));
     show(succeeded ? 'good' : 'bad', `${succeeded ? 'Done' : 'Failed'}. ${text}`);
     submit.hidden = true;
+    changes.textContent = '';
     const isShown = dialog.open && dialog.contains(message);
     if (succeeded && !text && isShown) dialog.close();
     if (!text || !isShown) toast(`${title(action, name)}: ${succeeded ? 'done' : 'failed'}${text && `. ${text}`}`);
   }
   async function plan() {
     submit.disabled = true;
-    const { succeeded, text } = await perform('plan-data-stack', query());
-    question.textContent = succeeded ? text : '';
+    changes.textContent = 'Planning…';
+    const { succeeded, text } = await perform(`plan-${action}`, query());
+    changes.textContent = succeeded ? text : '';
     if (!succeeded) show('bad', text);
     submit.disabled = !succeeded;
   }
@@ -88,10 +92,12 @@ function confirm(action, name, value, detail) {
   }
   dialog.replaceChildren(h('form', { onsubmit },
     h('h2', { id: 'dialog-title' }, `${title(action, name)}${detail ? ` ${detail}` : ''}${effect ? '?' : ''}`),
-    question, number && h('label', null, numberLabel, number), message, h('div.buttons', null, close, submit)));
+    question, changes, number && h('label', null, numberLabel, number), message,
+      h('div.buttons', null, close, submit)));
   dialog.showModal();
   if (!effect) act().catch(lost);
-  if (action === 'rollback-data-stack') plan().catch(() => show('bad', 'The plan could not be read. Nothing was changed.'));
+  const hasPlan = state.caller.actions.includes(`plan-${action}`);
+  if (hasPlan) plan().catch(() => show('bad', 'The plan could not be read. Nothing was changed.'));
 }
 
 /**

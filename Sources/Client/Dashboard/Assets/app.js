@@ -1,6 +1,6 @@
 // Chooses the view by the URL's fragment, and draws it whenever the state changes.
 import { toast } from './actions.js';
-import { chosenDays } from './charts.js';
+import { chosenDays, fetchedDays } from './charts.js';
 import { h, patch } from './dom.js';
 import { events, secrets, volumes } from './lists.js';
 import { invitation, loggedOut, logOut } from './login.js';
@@ -10,12 +10,13 @@ import { node } from './nodes.js';
 import { overview } from './overview.js';
 import { service, serviceList } from './services.js';
 import { stack } from './stacks.js';
-import { clusterFailure, follow, leaveView, may, onChange, state, unfollow } from './state.js';
-import { badge, moment, path, pending } from './widgets.js';
+import { clusterFailure, follow, isStale, leaveView, may, onChange, state, unfollow, word } from './state.js';
+import { badge, clock, moment, path, pending } from './widgets.js';
 
-const days = () => `days=${Math.max(1, chosenDays())}`;
+const days = () => `days=${fetchedDays()}`;
 const withCharts = ({ key, name }) =>
-  [`${key}?name=${encodeURIComponent(name)}&${days()}`, chosenDays() > 0 && `${key}-history-${chosenDays()}?name=${encodeURIComponent(name)}`];
+  [`${key}?name=${encodeURIComponent(name)}&${days()}`,
+    chosenDays() > 0 && `${key}-history-${fetchedDays()}?name=${encodeURIComponent(name)}`];
 const logView = { tab: 'Logs', draw: logs, feeds: (route) => [momentFeed(route)] };
 // A view's feeds are a function of the route.
 const views = {
@@ -47,11 +48,22 @@ function route() {
   }
 }
 
+/** A login is valid only at the address of its link, so one at a manager's own address ends with that manager. */
+function otherManagers() {
+  const managers = (state.nodes ?? []).filter((node) => node.roles.map(word).includes('manager'));
+  const isHere = ({ apiAddress = '', description }) =>
+    [apiAddress.replace(/:\d+$/, ''), ...description?.underlay?.addresses ?? []].includes(location.hostname);
+  const others = managers.filter((node) => !isHere(node)).map(({ id }) => id);
+  return others.length && others.length < managers.length
+    ? ` This login works only here. For one on ${others.join(' or ')}, run 'warren access invite' there.` : '';
+}
+
 function outage() {
   if (state.refusal) return state.refusal;
   const isLocal = location.protocol === 'http:';
   if (!state.isConnected && state.hasFailed) {
-    return isLocal ? "'warren dashboard' has stopped. Start it again and open its new URL." : 'The manager does not answer. The page keeps trying.';
+    return isLocal ? "'warren dashboard' has stopped. Start it again and open its new URL."
+      : `The manager does not answer. The page keeps trying.${otherManagers()}`;
   }
   const failure = clusterFailure();
   return failure && `No quorum is reachable. ${failure}`;
@@ -81,13 +93,15 @@ function draw() {
     return;
   }
   const problem = outage();
+  const lastKnown = `Showing the last known state${state.currentAt ? `, of ${clock(state.currentAt)}` : ''}. `;
   const { expiresAt, renewAt } = state.caller;
   document.title = `${name || view.tab} · Warren`;
   patch(document.querySelector('nav'), tabs.filter((tab) => !views[tab].method || may(views[tab].method)).map((tab) =>
     h('a', { href: path(tab), 'aria-current': views[tab].tab === view.tab && 'page' }, views[tab].tab)));
   patch(document.querySelector('#connection'),
-    badge(problem ? ['bad', 'out of date'] : state.nodes ? ['good', 'live'] : ['busy', 'connecting']), user());
-  patch(document.querySelector('#banner'), problem ? [state.nodes && h('strong', null, 'Showing the last known state. '), problem]
+    badge(problem ? ['bad', 'out of date'] : state.nodes && !isStale() ? ['good', 'live'] : ['busy', 'connecting']),
+      user());
+  patch(document.querySelector('#banner'), problem ? [state.nodes && h('strong', null, lastKnown), problem]
     : Date.parse(renewAt) <= Date.now() && `This login ends on ${moment(expiresAt)}. Ask an administrator for a new link, from 'warren access invite'.`);
   patch(main, state.nodes ? view.draw(name, place) : pending('objects'));
   mountLog(place);

@@ -1,7 +1,7 @@
 // One chart: its scales, its marks, and the value under the pointer.
 import { h } from './dom.js';
 import { pointAt, timeTicks, unbrokenRuns, valueTicks } from './scales.js';
-import { setView, state } from './state.js';
+import { isStale, setView, state } from './state.js';
 import { shortMoment } from './widgets.js';
 
 /**
@@ -12,7 +12,11 @@ import { shortMoment } from './widgets.js';
  */
 
 const size = 1000;
-const markKinds = { crashed: 'crash', 'memory-kill': 'crash', booted: 'boot' };
+/** Marks lie in a strip below the plot, each kind in its own lane, so that none covers data or another kind. */
+const lanes = { crash: 6, deploy: 12, boot: 18 };
+
+/** The newest point counts as the present value only while the next one is not overdue. */
+const longestPeriod = (points) => Math.max(300_000, ...points.map(({ from, to }) => to - from));
 
 function tickText(time, step) {
   const isDay = step >= 86_400_000;
@@ -34,7 +38,8 @@ function plot(points, share, top) {
   );
 }
 
-const markText = ({ name, id, action }) => `${name ?? id} ${action}`;
+const markText = ({ text, count, to }) =>
+  count > 1 ? `${text}, and ${count - 1} more until ${shortMoment(to)}` : text;
 
 /** The value under the pointer, or else the peak. It links to the logs and events of its moment. */
 function readout(points, chosen, { format, hasPeak = true }, { pathOf, marks }) {
@@ -42,12 +47,12 @@ function readout(points, chosen, { format, hasPeak = true }, { pathOf, marks }) 
   if (!point) return h('small.readout');
   const values = hasPeak ? `peak ${format(point.peak)}` : format(point.value);
   const text = `${values} at ${shortMoment(point.peakAt)}`;
-  const own = chosen ? marks.filter(({ at }) => Date.parse(at) >= point.from && Date.parse(at) <= point.to) : [];
+  const own = chosen ? marks.filter(({ from, to }) => to >= point.from && from <= point.to) : [];
   return h(
     'small.readout',
     null,
     pathOf ? h('a', { href: pathOf(point.peakAt) }, text) : text,
-    own.slice(0, 1).map((event) => ` · ${markText(event)}`),
+    own.slice(0, 1).map((mark) => ` · ${markText(mark)}`),
   );
 }
 
@@ -68,8 +73,12 @@ export function chart(points, measure, span) {
   const x = (time) => `${(100 * share(time)).toFixed(2)}%`;
   const y = (value) => `${(100 * (1 - value / values.at(-1))).toFixed(2)}%`;
   const across = (selector, value) => h(selector, { x1: 0, x2: '100%', y1: y(value), y2: y(value) });
-  const upright = (selector, time, text) =>
-    h(selector, { x1: x(time), x2: x(time), y1: 0, y2: '100%' }, text && h('title', null, text));
+  const markLine = (mark) =>
+    h(
+      `line.mark.${mark.kind}`,
+      { x1: x(mark.from), x2: x(mark.to), y1: '100%', y2: '100%', transform: `translate(0 ${lanes[mark.kind]})` },
+      h('title', null, markText(mark)),
+    );
   const { step, times } = timeTicks(start, end);
   const { pointer } = state.view;
   const chosen = pointer && pointAt(points, pointer.time, pointer.title === title ? pointer.reach : 0);
@@ -88,7 +97,9 @@ export function chart(points, measure, span) {
   }
   const onpointerleave = (event) => event.pointerType === 'touch' || setView({ pointer: null });
 
-  const shown = pointer ? chosen : points.at(-1);
+  const present = !isStale() && end - points.at(-1)?.to < longestPeriod(points) && points.at(-1);
+  const cursor = pointer && x(chosen?.peakAt ?? pointer.time);
+  const shown = pointer ? chosen : present;
   return h(
     'figure.card.chart',
     { 'data-measure': title },
@@ -111,13 +122,11 @@ export function chart(points, measure, span) {
         onpointerleave,
       },
       values.map((value) => [across('line', value), h('text.value', { x: -6, y: y(value) }, format(value))]),
-      times.map((time) => h('text.time', { x: x(time), y: '100%', dy: 17 }, tickText(time, step))),
+      times.map((time) => h('text.time', { x: x(time), y: '100%', dy: 34 }, tickText(time, step))),
       plot(points, share, values.at(-1)),
       showsLimit && across('line.limit', limit),
-      marks.map((event) =>
-        upright(`line.mark.${markKinds[event.action] ?? 'deploy'}`, Date.parse(event.at), markText(event)),
-      ),
-      pointer && upright('line.cursor', chosen?.peakAt ?? pointer.time),
+      marks.map(markLine),
+      pointer && h('line.cursor', { x1: cursor, x2: cursor, y1: 0, y2: '100%' }),
     ),
   );
 }

@@ -6,6 +6,8 @@ import { bytes, empty, momentPath, notice, pending } from './widgets.js';
 
 const percent = (value) => `${parseFloat(value.toFixed(1))}%`;
 const rate = (value) => `${bytes(value)}/s`;
+const hour = 3_600_000;
+const lastHour = ['Hour', 1 / 24];
 const cpu = { title: 'CPU', format: percent, least: 4 };
 const memory = { title: 'Memory', format: bytes, base: 1024, least: 1 << 20 };
 const network = { title: 'Network', format: rate, base: 1024, least: 1 << 10 };
@@ -14,6 +16,8 @@ const diskSpace = { title: 'Free disk space', format: bytes, base: 1024, least: 
 
 /** The number of days that the view's charts and events cover; 0 for live charts. */
 export const chosenDays = () => state.view.days ?? 1;
+/** Live charts and an hour come with the events and the samples of a day. */
+export const fetchedDays = () => Math.max(1, chosenDays());
 
 /** @param {[string, number][]} choices */
 export function rangeButtons(
@@ -26,8 +30,8 @@ export function rangeButtons(
   return choices.map(([text, days]) => {
     const isChosen = days === chosenDays();
     const onclick = () => {
-      const keepsEvents = Math.max(days, 1) === Math.max(chosenDays(), 1);
-      if (!isChosen) setView({ days, history: null, pointer: null, ...(keepsEvents ? {} : { events: null }) });
+      const keepsFeeds = Math.max(days, 1) === fetchedDays();
+      if (!isChosen) setView({ days, pointer: null, ...(keepsFeeds ? {} : { history: null, events: null }) });
     };
     return h('button', { type: 'button', 'aria-pressed': `${isChosen}`, onclick }, text);
   });
@@ -54,19 +58,26 @@ function live(services, limit) {
 }
 
 function recorded({ since, periods, marks }, kind, name, limits) {
+  const end = Date.now();
+  // A new server's charts begin with its first sample, and cover at least an hour.
+  const first = Math.min(Date.parse(periods[0].from), ...marks.map(({ from }) => from));
+  const start = chosenDays() < 1 ? end - hour : Math.max(Date.parse(since), Math.min(first, end - hour));
+  const shown = periods.filter((period) => Date.parse(period.to) > start);
   const series = (read) =>
-    periods.map((period) => {
+    shown.map((period) => {
       const [from, to] = [Date.parse(period.from), Date.parse(period.to)];
       const [value = 0, peak = value, at] = read(period);
       return { from, to, value: Number(value), peak: Number(peak), peakAt: at ? Date.parse(at) : (from + to) / 2 };
     });
   const perSecond = (one, other) =>
     series((period) => [(Number(period[one] ?? 0) + Number(period[other] ?? 0)) / (period.seconds || 1)]);
-  const span = { start: Date.parse(since), end: Date.now(), marks, pathOf: (time) => momentPath(kind, name, time) };
-  const cores = limits.cores ?? 1;
+  const pathOf = (time) => momentPath(kind, name, time);
+  const span = { start, end, marks: marks.filter(({ to }) => to >= start), pathOf };
+  // A sample of a busy machine can be a little above all its cores.
+  const share = (value) => (limits.cores ? Math.min(100, value / limits.cores) : value);
   const used = ({ cpuPercent = 0, cpuPeakPercent = 0, cpuPeakAt }) => [
-    cpuPercent / cores,
-    cpuPeakPercent / cores,
+    share(cpuPercent),
+    share(cpuPeakPercent),
     cpuPeakAt,
   ];
   const held = (period) => [period.memoryBytes, period.memoryPeakBytes, period.memoryPeakAt];
@@ -85,7 +96,7 @@ function recorded({ since, periods, marks }, kind, name, limits) {
 }
 
 function legend() {
-  const sample = (kind) => h('svg', { width: 6, height: 12 }, h(`line.mark.${kind}`, { x1: 3, x2: 3, y1: 0, y2: 12 }));
+  const sample = (kind) => h('svg', { width: 8, height: 8 }, h(`line.mark.${kind}`, { x1: 4, x2: 4, y1: 4, y2: 4 }));
   return h(
     'small.legend',
     null,
@@ -116,7 +127,7 @@ export function charts(services, kind, name) {
   return h(
     'div',
     null,
-    h('div.buttons.ranges', null, rangeButtons([['Live', 0]]), rangeButtons(), !isLive && legend()),
+    h('div.buttons.ranges', null, rangeButtons([['Live', 0], lastHour]), rangeButtons(), !isLive && legend()),
     isLive ? h('div.charts', null, live(services, limit)) : history(kind, name, { memory: limit }),
   );
 }
@@ -125,5 +136,10 @@ export function charts(services, kind, name) {
 export function nodeCharts({ id, description }) {
   const { nanoCpus = 1e9, memoryBytes = 0 } = description?.resources ?? {};
   const limits = { cores: Number(nanoCpus) / 1e9, memory: Number(memoryBytes) };
-  return h('div', null, h('div.buttons.ranges', null, rangeButtons(), legend()), history('node', id, limits));
+  return h(
+    'div',
+    null,
+    h('div.buttons.ranges', null, rangeButtons([lastHour]), rangeButtons(), legend()),
+    history('node', id, limits),
+  );
 }

@@ -16,7 +16,11 @@ function list(title, notes, columns, rows, whenEmpty, controls) {
   ];
 }
 
-function volumeStatus(volume) {
+export const volumeName = ({ name, path, origin }) =>
+  (origin?.path && path ? `${origin.path} of ${origin.project}` : path ?? name);
+
+export function volumeStatus(volume) {
+  if (volume.nodeDown) return ['unknown', 'node down'];
   if (volume.missing) return ['bad', 'data is missing'];
   if (volume.unknown) return ['warn', 'unknown to the cluster'];
   if (volume.superseded) return ['idle', 'superseded by a failover'];
@@ -28,24 +32,25 @@ export function standby(status) {
   if (!status) return '–';
   const tone = { ok: status.failoverObstacle ? 'warn' : 'good', pending: 'busy', promoting: 'busy' }[status.state];
   const parts = [status.nodeId, status.age && `${span(parseFloat(status.age))} old`];
+  if (status.walLag) parts.push(`log ${parseFloat(parseFloat(status.walLag).toFixed(1))} s behind`);
   if (!status.age || !['ok', 'old'].includes(status.state)) parts.push(status.state);
-  const reason = status.reason ?? status.failoverObstacle;
+  const reason = status.reason ?? status.failoverObstacle ?? status.walProblem;
   return h('div', { title: 'After a failover, writes since the last copy are lost.' },
     badge([tone ?? 'warn', parts.filter(Boolean).join(', ')]), reason && h('div', null, h('small', null, reason)));
 }
 
 export function volumes() {
   const answer = state.view.volumes;
-  const copied = state.view.standbys?.volumes ?? [];
-  const statuses = new Map(copied.map((volume) => [volume.id, volume.standbyStatus]));
-  const all = [...answer?.volumes ?? [], ...copied.filter((volume) => volume.path)];
-  const rows = all.filter((volume) => matches(volume.name, volume.nodeId, volume.services)).map((volume) => [
-    volume.name, badge(volumeStatus(volume)), volume.nodeId ?? '–', serviceLinks(volume.services),
+  const statuses = new Map(state.view.data?.map((volume) => [volume.id, volume.standbyStatus]));
+  const isFound = (volume) => matches(volumeName(volume), volume.nodeId, volume.services);
+  const rows = (answer?.volumes ?? []).filter(isFound).map((volume) => [
+    volumeName(volume), badge(volumeStatus(volume)), volume.nodeId ? link('node', volume.nodeId) : '–',
+    serviceLinks(volume.services),
     volume.sizeBytes ? bytes(volume.sizeBytes) : '–', age(volume.lastBackupAt), standby(statuses.get(volume.id)),
     age(volume.meta?.createdAt),
   ]);
   const columns = ['Name', 'State', 'Node', 'Services', 'Size', 'Last backup', 'Standby', 'Created'];
-  return list('Volumes', [state.failures.volumes ?? state.failures.standbys, ...answer?.notes ?? []], columns, rows,
+  return list('Volumes', [state.failures.volumes ?? state.failures.data, ...answer?.notes ?? []], columns, rows,
     answer ? empty('No volumes yet. One is made when a service first mounts it:', 'warren service create db --image IMAGE --mount data:/data') : pending('volumes'));
 }
 
@@ -90,7 +95,8 @@ export function timeline(count, when = rangeText()) {
   if (!entries.length) return empty(`Nothing has happened ${when}.`);
   const pageOf = ({ kind, id, stack }) => (['stack', 'node'].includes(word(kind)) ? [word(kind), id] : stack && ['stack', stack]);
   const subject = (event) => (pageOf(event) ? link(...pageOf(event), subjectText(event)) : subjectText(event));
-  const time = (event) => (pageOf(event) ? h('a', { href: momentPath(...pageOf(event), event.at), title: 'The log of this moment' }, shortMoment(event.at)) : shortMoment(event.at));
+  const time = (event) => (pageOf(event)
+    ? link(...pageOf(event), shortMoment(event.at), momentPath(...pageOf(event), event.at)) : shortMoment(event.at));
   const verb = ({ kind, action }) => (word(kind) === 'operation' && action === 'running' ? 'started' : action);
   return h('ol.card.timeline', null, entries.slice(0, count).map((entry) => h('li', null, h('time', null, time(entry)),
     h('div', null, subject(entry), ' ', alarming.has(entry.action) ? badge(['bad', entry.action]) : verb(entry),

@@ -49,6 +49,7 @@ function paste(event) {
 
 export const loggedOut = () => h('div.card.login', null,
   h('h1', null, 'Not logged in'), notice(sentence(state.logout)),
+  h('p', null, 'A login works only at the address of its link. One from another manager is not valid here.'),
   h('p', null, 'Ask an administrator for a link. On a manager, this command prints one:'),
   h('code', null, 'warren access invite NAME --role ROLE'),
   h('form.buttons', { onsubmit: paste },

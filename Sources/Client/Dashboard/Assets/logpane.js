@@ -38,6 +38,7 @@ export class LogPane {
   #hasBegun = false;
   #endFollowing = null;
   #arrived = [];
+  #obstacle = '';
 
   /**
    * @param {{ feed: string, label: string, search: string, from: string, to: string, follows: boolean,
@@ -49,8 +50,12 @@ export class LogPane {
     this.element = h('div.card.log', attributes, this.#olderButton, this.#rows, this.#newerButton);
   }
 
-  /** Call this while the element is in the page, whenever the filter or the page's visibility may have changed. */
-  update(filter) {
+  /**
+   * Call this while the element is in the page, whenever the filter or the page's visibility may have changed.
+   * @param {string} obstacle why lines cannot be read now; empty if all can
+   */
+  update(filter, obstacle) {
+    this.#obstacle = obstacle;
     if (!this.#hasBegun) {
       this.#hasBegun = true;
       this.#busyWith(() => this.#begin());
@@ -245,7 +250,7 @@ export class LogPane {
       : isLive
         ? 'Nothing was written yet'
         : 'Nothing was written in this time';
-    const rest = newer ? 'Newer lines' : lines.length ? end : nothing;
+    const rest = newer ? 'Newer lines' : this.#obstacle || (lines.length ? end : nothing);
     const state = isLoading ? 'Loading…' : this.#hasFailed ? 'The log could not be read. Try again' : rest;
     label(this.#newerButton, !isLoading && (newer || this.#hasFailed), state);
   }

@@ -4,10 +4,10 @@ import { h } from './dom.js';
 import { timeline } from './lists.js';
 import { exactTime } from './logbuffer.js';
 import { LogPane } from './logpane.js';
-import { stackOf, state } from './state.js';
+import { findService, isDown, isStale, setView, stackOf, state } from './state.js';
 import { empty, filter, heading, link, moment, notice, path } from './widgets.js';
 
-/** @type {{ pane: LogPane, hash: string } | null} */
+/** @type {{ pane: LogPane, hash: string, obstacle?: string } | null} */
 let current = null;
 
 function chooser(key, name) {
@@ -72,7 +72,7 @@ function rangeForm(key, name, from, to) {
   const field = (label, time, required) =>
     h('label', null, label, h('input', { type: 'datetime-local', value: localText(time), required }));
   return h(
-    'form.buttons.range',
+    `form.buttons.range${to || state.view.showsRange ? '.open' : ''}`,
     { onsubmit },
     field('From', from, true),
     field('To', to, false),
@@ -94,6 +94,8 @@ export function logs(name, route) {
   const ways = [
     link(kind, name, `Open ${name}`),
     (search || from) && kind !== 'node' && link(key, name, 'Follow the log'),
+    !to &&
+      h('button.unfold', { type: 'button', onclick: () => setView({ showsRange: !state.view.showsRange }) }, 'Range'),
   ];
   return [
     heading('Logs', h('div.buttons', null, chooser(key, name), searchForm(key, name))),
@@ -103,6 +105,18 @@ export function logs(name, route) {
     h('div', null, [...(state.view.logNotes ?? []), state.failures.logs].map(notice)),
     h('div', null, momentFeed(route) && [h('h2', null, 'Events around it'), timeline(30, 'within half an hour')]),
   ];
+}
+
+/** Why the page cannot have all lines of a log now; empty if it can. */
+function obstacleTo(key, name) {
+  if (isStale()) return 'New lines cannot be read now';
+  const isOwn = ({ serviceName }) =>
+    name === (key === 'logs' ? serviceName : findService(serviceName) && stackOf(findService(serviceName)));
+  const away =
+    key === 'node-logs'
+      ? state.nodes.filter((node) => node.id === name && isDown(node)).map(({ id }) => id)
+      : state.tasks.filter((task) => task.nodeDown && isOwn(task)).map(({ nodeId }) => nodeId);
+  return away.length ? `The lines on ${[...new Set(away)].join(' and ')} are unknown while it is down` : '';
 }
 
 /** Puts the route's pane into the page, after each drawing. A page without a log ends the pane. */
@@ -128,5 +142,11 @@ export function mountLog({ key, name, search, from, to }) {
   };
   if (!host.contains(current.pane.element)) host.replaceChildren(current.pane.element);
   host.classList.toggle('short', Boolean(from && !to));
-  current.pane.update(state.view.filter ?? '');
+  const obstacle = obstacleTo(key, name);
+  if (current.obstacle && !obstacle) {
+    delete state.failures.logs;
+    setView({ logNotes: [] });
+  }
+  current.obstacle = obstacle;
+  current.pane.update(state.view.filter ?? '', obstacle);
 }

@@ -3,8 +3,9 @@ import { button } from './actions.js';
 import { nodeCharts } from './charts.js';
 import { h } from './dom.js';
 import { timeline } from './lists.js';
+import { dataTable, openTasks, tiles } from './placement.js';
 import { problems } from './problems.js';
-import { nodeStatus, state, word } from './state.js';
+import { isDown, isStale, nodeStatus, state, usageOfNode, word } from './state.js';
 import { badge, bytes, empty, heading, link, momentPath, percent, plural, section, table } from './widgets.js';
 
 const coresOf = (node) => Number(node.description?.resources?.nanoCpus ?? 1e9) / 1e9;
@@ -20,7 +21,8 @@ const meter = (name, value, max, text) =>
 
 /** The present use of a node's CPU, memory and disks. In brief, it has only the fullest disk. */
 export function meters(node, { isBrief = false } = {}) {
-  const usage = state.nodeUsage.get(node.id);
+  if (isDown(node) || isStale()) return h('small', null, 'Its use is unknown.');
+  const usage = usageOfNode(node);
   const busy = usage?.cpuPercent === undefined ? undefined : Math.min(100, usage.cpuPercent / coresOf(node));
   const { disks = [] } = state.view.disks?.find((report) => report.nodeId === node.id) ?? {};
   const freeShare = ({ freeBytes = 0, totalBytes }) => freeBytes / totalBytes;
@@ -41,9 +43,22 @@ export function meters(node, { isBrief = false } = {}) {
   ];
 }
 
+/** A manager's part in the quorum, if there are several. */
+function membership(node) {
+  const { servers = [], leaderId } = state.managers ?? {};
+  const server = servers.length > 1 && !isStale() && servers.find(({ id }) => id === node.id);
+  if (!server) return null;
+  if (!server.healthy) return !isDown(node) && badge(['bad', 'unreachable']);
+  return node.id === leaderId
+    ? badge(['good', 'leader'])
+    : word(server.suffrage) !== 'voter' && badge(['busy', 'learner']);
+}
+
+export const nodeBadges = (node) => [badge(nodeStatus(node)), membership(node)];
+
 export function nodeFacts(node) {
   const parts = [node.roles.map(word).join(' and '), plural(coresOf(node), 'core'), node.description?.architecture];
-  return h('small', null, parts.filter(Boolean).join(' · '));
+  return h('small.facts', null, parts.filter(Boolean).join(' · '));
 }
 
 export function nodeButtons({ id, roles, availability }) {
@@ -60,7 +75,7 @@ function shares(node, all) {
     .toSorted((one, other) => memory(other) - memory(one))
     .map(({ name, isStack, total }) => {
       const kind = isStack ? 'stack' : 'service';
-      const peak = (text, time) => h('a', { href: momentPath(kind, name, Date.parse(time)) }, text);
+      const peak = (text, time) => link(kind, name, text, momentPath(kind, name, Date.parse(time)));
       const cpu = (value = 0) => percent(value / coresOf(node));
       return [
         link(kind, name),
@@ -92,7 +107,9 @@ function loss({ keepsQuorum, effects = [] }) {
     ];
     return [
       ['service', 'job'].includes(kind) ? link('service', name) : name,
-      badge(verdicts[verdict] ?? ['bad', verdict]),
+      badge(
+        kind === 'dashboard' && verdict === 'moves' ? ['warn', 'logins end'] : (verdicts[verdict] ?? ['bad', verdict]),
+      ),
       [details.filter(Boolean).join('; '), advice && h('div', null, h('small', null, `Next: ${advice}`))],
     ];
   });
@@ -114,15 +131,13 @@ export function node(id) {
   const isWorker = found.roles.map(word).includes('worker');
   const used = state.view.history?.shares ?? [];
   return [
-    heading(id, badge(nodeStatus(found)), nodeFacts(found), nodeButtons(found)),
+    heading(id, nodeBadges(found), nodeFacts(found), nodeButtons(found)),
     h('div', null, conditions.length > 0 && problems(conditions)),
-    h('div', null, state.view.loss?.nodeId === id && loss(state.view.loss)),
+    isWorker && h('div.card.node', null, meters(found), tiles(openTasks().filter(({ nodeId }) => nodeId === id))),
+    h('div', null, state.view.data?.length > 0 && section('Data and standbys', dataTable(state.view.data))),
+    h('div', null, state.view.loss?.nodeId === id && !isDown(found) && loss(state.view.loss)),
     isWorker
-      ? [
-          h('div.card.node', null, meters(found)),
-          nodeCharts(found),
-          h('div', null, used.length > 0 && shares(found, used)),
-        ]
+      ? [nodeCharts(found), h('div', null, used.length > 0 && shares(found, used))]
       : empty('It runs no tasks, and so records no usage.'),
     section('Timeline', timeline(30)),
   ];

@@ -15,15 +15,15 @@ function silenceTarget({ subject, stacks = [] }) {
 }
 
 function problem(condition) {
-  const { severity, subject, summary, detail, since, nextStep, silenced, stacks = [] } = condition;
+  const { severity, subject, summary, detail, since, silenced, stacks = [] } = condition;
   const page = subject.kind !== 'node' && stacks.length === 1 ? ['stack', stacks[0]] : ['service', 'node'].includes(subject.kind) && [subject.kind, subject.name];
   const target = silenceTarget(condition);
   return h('li', null, badge(word(severity) === 'critical' ? ['bad', 'Critical'] : ['warn', 'Warning']),
     h('div', null,
-      h('strong', null, page ? link(...page, summary) : summary),
+      h('strong', null, page ? link(...page, summary) : summary), ' ',
+      h('small', null, 'Began ', age(since), silenced && ' · Silenced'),
       detail && h('div', null, detail),
-      h('div', null, h('small', null, 'Began ', age(since), silenced && ' · Silenced')), advice(nextStep)),
-    h('div.buttons', null, target && button('silence', target, silenced ? 0 : silenceHours)));
+      advice(condition, target && button('silence', target, silenced ? 0 : silenceHours))));
 }
 
 /** Each volume has its own condition and alert. Those of one backup share a row, since a missing disk fails them all. */

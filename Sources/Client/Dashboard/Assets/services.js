@@ -19,18 +19,25 @@ export const logsLink = (view, name) => h('a.button', { href: path(view, name) }
 const nextRun = ({ scheduleState }) => scheduleState?.nextRunAt && moment(scheduleState.nextRunAt);
 
 /** What the last check of the service's image found, as a status; false if there is nothing to say. */
-export function imageStatus({ imageCheck: check = {} }) {
-  const news = [check.newSince && 'new image', check.newerTag, check.newerMajorTag].filter(Boolean).join(', ');
-  return check.failure ? ['bad', 'update failed'] : news ? ['warn', `available: ${news}`]
-    : word(check.state) === 'unknown' && ['warn', 'check failed'];
+export function imageStatus({ imageCheck: check = {}, newImageTried }) {
+  const image = newImageTried ? 'new image, tried before' : 'new image';
+  const news = [check.newSince && image, check.newerTag, check.newerMajorTag].filter(Boolean).join(', ');
+  if (check.failure) return ['bad', 'update failed'];
+  if (news) return ['warn', `available: ${news}`];
+  return word(check.state) === 'unknown' && (check.problem ? ['warn', 'check failed'] : ['unknown', 'tags not listed']);
 }
 
 function image(service) {
   const { spec, imageCheck: check } = service;
   const status = imageStatus(service);
   if (!status) return spec.task.container.image;
-  return h('span', { title: `Checked ${age(check.checkedAt)}` }, `${spec.task.container.image} `, badge(status));
+  const reason = check.problem ?? check.tagProblem;
+  return h('span', { title: `Checked ${age(check.checkedAt)}` }, `${spec.task.container.image} `, badge(status),
+    reason && h('div', null, h('small', null, reason)));
 }
+
+const trouble = ({ crashing, unknown }) =>
+  `${crashing ? `, ${crashing} crashing` : ''}${unknown ? `, ${unknown} unknown` : ''}`;
 
 export function networks({ spec }) {
   const mode = word(spec.task.network);
@@ -45,7 +52,8 @@ export function serviceTable(services) {
   const rows = services.slice(0, mostRows).map((service) => [
     link('service', service.spec.name), stackOf(service) ? link('stack', stackOf(service)) : '–',
     badge(serviceStatus(service)),
-    nextRun(service) ? `next run ${nextRun(service)}` : `${service.tally.running}/${service.tally.desired}`,
+    nextRun(service) ? `next run ${nextRun(service)}`
+      : `${service.tally.running}/${service.tally.desired}${trouble(service.tally)}`,
     image(service), joined(ports(service)), percent(usageOf(service)?.cpuPercent),
     usageOf(service) ? bytes(memoryOf(usageOf(service))) : '–',
   ]);
@@ -73,14 +81,18 @@ export function rollout(service, { showsLines = true } = {}) {
     change.message && h('p', null, change.message), showsLines && change.lastLines && h('pre', null, change.lastLines.join('\n')));
 }
 
+const nodeLink = ({ nodeId }) => (nodeId ? link('node', nodeId) : '–');
+
 function taskTable(tasks) {
   if (!tasks.length) return empty('It has no tasks.');
   const isCurrent = (task) => word(task.desiredState) === 'running';
   const shown = [...tasks.filter(isCurrent).slice(0, mostRows), ...tasks.filter((task) => !isCurrent(task)).slice(0, 5)];
   return table(['Task', 'State', 'Node', 'Revision', 'Address', 'Restarts', 'Since', 'Message'], shown.map((task) => [
-    isCurrent(task) ? taskName(task) : h('small', null, `${taskName(task)} (old)`), badge(taskStatus(task)), task.nodeId ?? '–', task.revision,
+    isCurrent(task) ? taskName(task) : h('small', null, `${taskName(task)} (old)`), badge(taskStatus(task)),
+      nodeLink(task), task.revision,
     task.address ?? task.status.address ?? '–', task.status.attempt ?? 0, age(task.status.since),
-    task.status.message ?? task.status.health?.output ?? task.status.postStartFailure
+    task.nodeDown ? `node ${task.nodeId} is down; its last report was "${word(task.status.state)}"`
+      : task.status.message ?? task.status.health?.output ?? task.status.postStartFailure
       ?? task.status.warnings?.join('; ') ?? task.volumeNote
       ?? (task.status.lastExit ? `last exit ${age(task.status.lastExit.at)}: ${task.status.lastExit.reason}` : '–'),
   ]));
@@ -90,7 +102,7 @@ function runTable(runs) {
   if (!runs.length) return empty('It has not run yet.');
   const occasion = ({ job, scheduledAt }) => (scheduledAt ? moment(scheduledAt) : job ? 'by hand' : 'one-off command');
   return table(['Run', 'Started', 'State', 'Node', 'Since', 'Message'], runs.map((task) => [
-    taskName(task), occasion(task.run), badge(taskStatus(task)), task.nodeId ?? '–', age(task.status.since),
+    taskName(task), occasion(task.run), badge(taskStatus(task)), nodeLink(task), age(task.status.since),
     task.status.message ?? '–',
   ]));
 }
@@ -126,6 +138,7 @@ export function service(name) {
   if (!found) return [heading(name), empty('There is no such service.', 'warren service list')];
   const { spec, tally } = found;
   const { detail } = state.view;
+  const everywhere = spec.global ? ', one on each node' : '';
   const runs = detail?.tasks.filter((task) => task.run) ?? [];
   return [
     heading(name, badge(serviceStatus(found)), h('div.buttons', null,
@@ -140,7 +153,7 @@ export function service(name) {
       : section('Tasks', detail ? taskTable(detail.tasks.filter((task) => !task.run)) : pending('service')),
     detail && (spec.schedule || runs.length > 0) && section('Runs', runTable(runs)),
     section('Configuration', facts([
-      ['Image', image(found)], ['Replicas', `${tally.running} of ${tally.desired} running${spec.global ? ', one on each node' : ''}`],
+      ['Image', image(found)], ['Replicas', `${tally.running} of ${tally.desired} running${trouble(tally)}${everywhere}`],
       ['Stack', stackOf(found) ? link('stack', stackOf(found)) : '–'], ['Ports', joined(ports(found))], ['Networks', joined(networks(found))],
       ['Virtual IP', found.virtualIp ?? '–'], ['Volumes', lines([...mounts(found, 'volume'), ...mounts(found, 'bind')].map(mountText))],
       ['Labels', lines(Object.entries(spec.labels ?? {}).map((pair) => pair.join('=')))],

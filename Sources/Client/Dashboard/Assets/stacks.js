@@ -2,7 +2,8 @@
 import { button } from './actions.js';
 import { charts } from './charts.js';
 import { h } from './dom.js';
-import { standby, timeline } from './lists.js';
+import { timeline } from './lists.js';
+import { dataTable, openTasks, tasksByNode } from './placement.js';
 import { problems } from './problems.js';
 import { imageStatus, lines, logsLink, mounts, mountText, networks, ports, rollout, serviceTable } from './services.js';
 import { groupBy, may, memoryOf, serviceStatus, servicesOf, stackOf, state, tasksByService, usageOf, word } from './state.js';
@@ -15,6 +16,7 @@ const [mostLinks, mostEvents] = [4, 30];
 
 const distinct = (items) => [...new Set(items)];
 const isOfDrill = (service) => service.spec.labels['io.warren.drill'] === stackOf(service);
+const isSkipped = (name) => state.status?.skippedStacks?.some((stack) => stack.name === name && stack.resume);
 const shortName = (service) => service.spec.name.replace(`${stackOf(service)}_`, '');
 
 /** The state of the stack's worst service. Jobs that have completed, and tools that were never started, do not count. */
@@ -32,7 +34,7 @@ function urls(service, tasks) {
   const { spec } = service;
   const names = (state.view.hosts ?? []).filter((host) => host.service === spec.name && /^[a-z0-9.-]+$/.test(host.name));
   if (names.length) return names.map(({ name }) => `${spec.http?.some(({ host }) => host === name) ? 'http' : 'https'}://${name}`);
-  const node = state.nodes.find(({ id }) => id === tasks.get(spec.name)?.[0]?.nodeId);
+  const node = state.nodes.find(({ id }) => id === tasks.get(spec.name)?.find((task) => !task.nodeDown)?.nodeId);
   const isOnlyNode = state.nodes.length === 1;
   return (spec.task.ports ?? []).filter((port) => word(port.protocol) !== 'udp' && !otherProtocols.has(port.containerPort)).flatMap((port) => {
     const host = port.hostIp && port.hostIp !== '0.0.0.0' ? port.hostIp
@@ -69,14 +71,15 @@ export function stackTable() {
   });
   const seesBackups = may('ListBackups');
   return stacks.length > 0 && table(['Stack', 'State', 'Links', seesBackups && 'Last backup', 'New images', 'Memory'].filter(Boolean), stacks.map(([name, services]) => [
-    link('stack', name), badge(stackStatus(services)), links(services, tasks),
+    link('stack', name), [badge(stackStatus(services)), isSkipped(name) && [' ', badge(['warn', 'git paused'])]],
+    links(services, tasks),
     seesBackups && joined(backups(name).map(lastBackup).concat(leftOut(name).length ? badge(['warn', `${leftOut(name).length} left out`]) : [])),
     news(services).length ? news(services) : h('small.calm', null, services.some(({ imageCheck }) => word(imageCheck?.state) === 'current') ? 'none' : 'not checked'),
-    bytes(services.reduce((sum, service) => sum + memoryOf(usageOf(service)), 0)),
+    services.some(usageOf) ? bytes(services.reduce((sum, service) => sum + memoryOf(usageOf(service)), 0)) : '–',
   ].filter((cell) => cell !== false)));
 }
 
-/** The last backup, check and drill at each destination, and the standbys. */
+/** The last backup, check and drill at each destination. */
 function protection(name, services) {
   const rows = state.view.backups.filter((destination) => backupEntries(destination, name).length).map((status) => {
     const { destination, check = {}, drills = [] } = status;
@@ -87,12 +90,14 @@ function protection(name, services) {
       outcome(drill?.reason ? 'failed' : drill?.record?.incomplete && 'in part', drill?.record?.succeededAt),
     ];
   });
-  const names = services.map((service) => service.spec.name);
-  const copies = (state.view.standbys?.volumes ?? []).filter((volume) => volume.services?.some((user) => names.includes(user)));
+  const writes = (service) =>
+    [...mounts(service, 'volume'), ...mounts(service, 'bind')].some((mount) => !mount.readOnly);
+  const hasData = services.some(writes) || state.view.data?.some((volume) => !volume.path);
   return [
-    rows.length ? table(['Backup', 'Last backup', 'Last check', 'Last drill'], rows) : empty('No backup covers its data.', 'warren status'),
+    rows.length ? table(['Backup', 'Last backup', 'Last check', 'Last drill'], rows)
+      : hasData ? empty('No backup covers its data.', 'warren status')
+      : h('p', null, 'It writes to no volume or path, so it has nothing to back up.'),
     leftOut(name).length > 0 && table(['Not backed up', 'Reason'], leftOut(name).map((entry) => [entry.name, entry.reason])),
-    copies.length > 0 && table(['Volume', 'Standby'], copies.map((volume) => [volume.name, standby(volume.standbyStatus)])),
   ];
 }
 
@@ -115,6 +120,11 @@ function crash({ service, exit }) {
   return h('div.card.rollout.crash', null,
     h('div', null, h('strong', null, link('service', service)), ' failed ', h('a', { href: momentPath('service', service, exit.at) }, age(exit.at)), `: ${exit.reason}.`, exit.lastLines && ' Its last lines:'),
     exit.lastLines && h('pre', null, exit.lastLines.join('\n')));
+}
+
+function gitPause({ follow, resume } = {}) {
+  return resume && h('p.notice.paused', null,
+    h('strong', null, `Pushes to git are not deployed (${follow}).`), `\nTo resume: ${resume}`);
 }
 
 function deployTable(deploys) {
@@ -144,7 +154,8 @@ export function stack(name) {
   const services = servicesOf(name);
   if (!services.length) return [heading(name), empty('There is no such stack.', 'warren stack list')];
   const tasks = tasksByService();
-  const { detail, operations = [] } = state.view;
+  const { detail, operations = [], data = [] } = state.view;
+  const placed = openTasks().filter((task) => services.some(({ spec }) => spec.name === task.serviceName));
   const conditions = (state.status?.conditions ?? []).filter((condition) => condition.stacks?.includes(name));
   const commit = detail?.commit;
   const kept = (detail?.crashes ?? []).filter(({ exit }) => Date.now() - Date.parse(exit.at) < 7 * 86_400_000);
@@ -155,16 +166,19 @@ export function stack(name) {
   return [
     heading(name, badge(stackStatus(services)), h('small', null, plural(services.length, 'service')), buttons(name, services)),
     h('div.cards', null, notice(!state.failures.managers && state.failures.stack), conditions.length > 0 && problems(conditions),
-      operations.map(operation), crashes.map(crash),
+      gitPause(detail?.summary), operations.map(operation), crashes.map(crash),
       services.map((service) => rollout(service, { showsLines: !kept.some((found) => found.service === service.spec.name) }))),
-    section('Services', serviceTable(services)), charts(services, 'stack', name),
+    section('Services', serviceTable(services)),
+    h('div', null, (placed.length > 0 || data.length > 0) && section('Where it runs',
+      placed.length > 0 && tasksByNode(placed), data.length > 0 && dataTable(data))),
+    charts(services, 'stack', name),
     section('Timeline', timeline(mostEvents)),
     section('Deploys', detail ? deployTable(detail.deploys) : pending('stack')),
     may('ListBackups') && section('Protection', state.view.backups ? protection(name, services) : pending('backups')),
     section('Resources', facts([
       ['Links', links(services, tasks)], ['Ports', joined(services.flatMap(ports))], ['Networks', joined(distinct(services.flatMap(networks)))],
       ['Mounts', lines(services.flatMap((service) => [...mounts(service, 'volume'), ...mounts(service, 'bind')].map((mount) => `${shortName(service)}: ${mountText(mount)}`)))],
-      ['Commit', commit ? h('code', null, commit) : '–'],
+      ['Commit', commit ? h('code', null, commit) : '–'], ['From git', detail?.summary.follow ?? '–'],
     ])),
   ];
 }

@@ -6,6 +6,8 @@ const listLength = 1000;
 
 export const state = {
   isConnected: false, wasConnected: false, hasFailed: false,
+  /** When the cluster's state was last known to be current. */
+  currentAt: null,
   caller: { methods: [], actions: [] },
   /** Why this browser has no valid login; null while it has one, or needs none. */
   logout: null,
@@ -48,7 +50,7 @@ const handlers = {
   },
   peers: (peers) => setView({ peers }),
   volumes: (volumes) => setView({ volumes }),
-  standbys: (standbys) => setView({ standbys }),
+  data: (data) => setView({ data }),
   backups: (backups) => setView({ backups }),
   hosts: (hosts) => setView({ hosts }),
   disks: (disks) => setView({ disks }),
@@ -66,6 +68,7 @@ const handlers = {
 export function receive(name, data) {
   delete state.failures[name];
   handlers[name]?.(data);
+  if (!isStale()) state.currentAt = Date.now();
   changed();
 }
 
@@ -88,6 +91,7 @@ const clusterOptions = {
 /** Follows the cluster, and these feeds. A hidden tab follows nothing: browsers allow six connections to a host. */
 export function follow(paths) {
   const wanted = document.hidden || state.logout ? [] : ['cluster', ...paths];
+  if (!wanted.length) state.isConnected = false;
   for (const [path, end] of feeds) {
     if (wanted.includes(path)) continue;
     end();
@@ -98,18 +102,22 @@ export function follow(paths) {
 
 export function leaveView() {
   state.view = {};
-  for (const part of ['logs', 'events', 'history', 'service', 'stack']) delete state.failures[part];
+  for (const part of ['logs', 'events', 'history', 'service', 'stack', 'data']) delete state.failures[part];
   follow([]);
 }
 
 export const may = (method) => state.caller.methods.includes(method);
 export const clusterFailure = () => state.failures.managers ?? state.failures.objects;
+/** Whether the page has only the last known state. */
+export const isStale = () => !state.isConnected || Boolean(clusterFailure() ?? state.refusal);
 export const stackOf = (service) => service.spec.labels?.['com.docker.stack.namespace'];
 export const findService = (name) => state.services.find((service) => service.spec.name === name);
 export const servicesOf = (stack) => state.services.filter((service) => stackOf(service) === stack);
 export const taskName = (task) =>
   `${task.serviceName}.${task.run ? `run-${task.id.slice(0, 6)}` : task.slot ?? task.nodeId ?? ''}`;
-export const usageOf = (service) => state.history.at(-1)?.services.get(service.spec.name);
+const hasUsage = () => !isStale() && !state.failures.usage;
+export const usageOfNode = (node) => (hasUsage() && !isDown(node) ? state.nodeUsage.get(node.id) : undefined);
+export const usageOf = (service) => (hasUsage() ? state.history.at(-1)?.services.get(service.spec.name) : undefined);
 export const memoryOf = (usage) => Math.max(0, Number(usage?.memoryBytes ?? 0) - Number(usage?.cacheBytes ?? 0));
 
 export function groupBy(items, key) {
@@ -121,9 +129,10 @@ export function groupBy(items, key) {
 /** 'TASK_STATE_RUNNING' is 'running'. */
 export const word = (value) => (value ?? '').split('_').at(-1).toLowerCase();
 
-// A status is [tone, text]; the tones are good, busy, warn, bad and idle.
+// A status is [tone, text]; the tones are good, busy, warn, bad, idle and unknown.
 
-export function taskStatus({ status }) {
+export function taskStatus({ status, nodeDown }) {
+  if (nodeDown) return ['unknown', 'unknown'];
   const [phase, health] = [word(status.state), word(status.health?.state)];
   if (phase === 'running') return { unhealthy: ['bad', 'unhealthy'], starting: ['busy', 'not ready'] }[health] ?? ['good', phase];
   if (['failed', 'rejected', 'orphaned'].includes(phase)) return ['bad', phase];
@@ -139,8 +148,10 @@ export function serviceStatus({ spec, tally, state: own }) {
   return own ? [word(own.level).replace('warning', 'warn'), own.text] : ['idle', `${tally.running ?? 0} running`];
 }
 
+export const isDown = (node) => word(node.state) === 'down';
+
 export function nodeStatus(node) {
-  if (word(node.state) === 'down') return ['bad', 'down'];
+  if (isDown(node)) return ['bad', 'down'];
   return word(node.availability) === 'drain' ? ['idle', 'drained'] : ['good', 'ready'];
 }
 

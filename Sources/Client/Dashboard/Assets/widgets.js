@@ -1,9 +1,11 @@
 // Formatting, and the elements that several views share.
 import { h } from './dom.js';
-import { setView, state } from './state.js';
+import { findService, isStale, servicesOf, setView, state } from './state.js';
 
 /** Every tone has its own symbol, so no state is told by colour alone. */
-export const symbols = { good: '✓', busy: '↻', warn: '!', bad: '✕', idle: '–' };
+export const symbols = { good: '✓', busy: '↻', warn: '!', bad: '✕', idle: '–', unknown: '?' };
+/** Nothing counts as well or under way while the page has only the last known state. */
+export const shownTone = (tone) => (isStale() && ['good', 'busy'].includes(tone) ? 'unknown' : tone);
 
 export function bytes(value) {
   const count = Number(value ?? 0);
@@ -28,10 +30,18 @@ export const age = (time) => (time ? `${span(Math.max(0, (Date.now() - Date.pars
 export const path = (...parts) => `#/${parts.map(encodeURIComponent).join('/')}`;
 /** The logs and events of a moment. @param kind 'service', 'stack' or 'node' */
 export const momentPath = (kind, name, time) => path(kind === 'service' ? 'logs' : `${kind}-logs`, name, '', new Date(time).toISOString());
-export const link = (view, name, text = name) => h('a', { href: path(view, name) }, text);
+const exists = {
+  service: findService,
+  stack: (name) => servicesOf(name).length,
+  node: (id) => state.nodes.some((node) => node.id === id),
+};
+/** Only the text, for an object that is gone. */
+export const link = (view, name, text = name, href = path(view, name)) =>
+  (exists[view] && !exists[view](name) ? text : h('a', { href }, text));
 export const joined = (items) => (items?.length ? items.flatMap((item, index) => (index ? [', ', item] : item)) : '–');
 export const serviceLinks = (names) => joined(names?.map((name) => link('service', name)));
-export const badge = ([tone, text]) => h(`span.badge.${tone}`, null, h('b', { 'aria-hidden': 'true' }, symbols[tone]), text);
+export const badge = ([tone, text]) =>
+  h(`span.badge.${shownTone(tone)}`, null, h('b', { 'aria-hidden': 'true' }, symbols[shownTone(tone)]), text);
 export const heading = (title, ...rest) => h('div.heading', null, h('h1', null, title), rest);
 export const section = (title, ...content) => h('section', null, h('h2', null, title), content);
 export const empty = (text, command) => h('div.card.empty', null, h('p', null, text), command && h('code', null, command));

@@ -11,11 +11,9 @@ struct HistoryEvent: Encodable {
     let total: EncodableMessage
   }
 
-  private static let mostMarks = 300
-
   private let since: EncodableMessage
   private let periods: [EncodableMessage]
-  private let marks: [EncodableMessage]
+  private let marks: [ChartMark]
   private let notes: [String]
   private var shares: [Share] = []
 
@@ -24,7 +22,7 @@ struct HistoryEvent: Encodable {
     let own = usage.history.filter { node == nil ? !$0.isNode : $0.isNode && $0.name == node }
     self.since = EncodableMessage(since.wire)
     periods = Self.sum(own, of: usage, since: since).periods.map { EncodableMessage($0.wire) }
-    marks = events.filter(Self.isMark).suffix(Self.mostMarks).map(EncodableMessage.init)
+    marks = ChartMark.merging(events, since: since)
     notes = usage.notes
   }
 
@@ -43,13 +41,5 @@ struct HistoryEvent: Encodable {
   ) -> UsageSeries {
     let query = UsageQuery(since: since, step: Duration(wire: usage.step))
     return series.map(UsageSeries.init(wire:)).reduce(UsageSeries(service: "", periods: [])) { $0.beside($1, query) }
-  }
-
-  private static func isMark(_ event: Warren_V1_Event) -> Bool {
-    switch event.kind {
-    case .stack: ["deployed", "rolled-back"].contains(event.action)
-    case .service: ["updated", "rolling-back"].contains(event.action)
-    default: ["crashed", "memory-kill", "booted"].contains(event.action)
-    }
   }
 }

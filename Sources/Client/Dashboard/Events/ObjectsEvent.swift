@@ -31,6 +31,7 @@ extension Warren_V1_Task {
   fileprivate var summary: Self {
     .with {
       ($0.id, $0.serviceName, $0.slot, $0.nodeID) = (id, serviceName, slot, nodeID)
+      $0.nodeDown = nodeDown
       if hasRun { $0.run = run }
       ($0.status.state, $0.status.message, $0.status.health.state) = (status.state, status.message, status.health.state)
     }

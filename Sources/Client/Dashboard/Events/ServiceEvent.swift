@@ -18,12 +18,17 @@ struct ServiceEvent: Encodable {
 
   init(_ service: Warren_V1_Service, tasks: [Warren_V1_Task]) throws {
     self.tasks = tasks.map { EncodableMessage($0.withoutSpec) }
-    var previous: ServiceSpec?
+    var previous: (spec: ServiceSpec, digest: String?)?
     let oldestFirst = try service.history.reversed().map { revision in
       var spec = try ServiceSpec(wire: service.spec)
       spec.task = try TaskSpec(wire: revision.task)
-      defer { previous = spec }
-      let changes = try previous.map { try SpecFields.differences($0, spec).map(\.description) } ?? []
+      let digest = service.imageDigests[revision.number]
+      defer { previous = (spec, digest) }
+      var changes = try previous.map { try SpecFields.differences($0.spec, spec).map(\.description) } ?? []
+      let image = spec.task.container.image
+      if let old = previous?.digest, let digest, old != digest, previous?.spec.task.container.image == image {
+        changes.insert("image: another \(image) (\(old.prefix(19)) → \(digest.prefix(19)))", at: 0)
+      }
       return Revision(number: revision.number, madeAt: EncodableMessage(revision.madeAt), changes: changes)
     }
     revisions = oldestFirst.reversed()

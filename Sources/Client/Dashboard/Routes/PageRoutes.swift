@@ -6,8 +6,8 @@ import NIOCore
 
 /// Serves the `feeds/NAME` and `actions/NAME` URLs. `LocalRoutes` or `LoginRoutes` has already authenticated the user.
 struct PageRoutes: Sendable {
-  /// The interval between heartbeats. Proxies close a connection that is silent for a minute.
-  private static let heartbeatInterval = Duration.seconds(20)
+  /// The interval between heartbeats. `server.js` takes 25 s of silence for a lost server.
+  private static let heartbeatInterval = Duration.seconds(10)
 
   let backend: any DashboardBackend
   let caller: DashboardCaller

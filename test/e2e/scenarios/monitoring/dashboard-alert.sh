@@ -45,7 +45,7 @@ sees() { eventually 60 page_has "$@"; }
 # confirms BUTTON
 confirms() {
   evaluate 'document.querySelector("dialog").close()' >/dev/null
-  eventually 30 click "button[aria-label='$1']" && click 'dialog .primary'
+  eventually 30 click "button[aria-label='$1']" && eventually 30 click 'dialog .primary:enabled'
 }
 fits() { equal "$(evaluate document.documentElement.scrollWidth)" "$1"; }
 # logs_in NAME OPTIONS...
@@ -95,7 +95,7 @@ echo "  -- an administrator"
 check "logs in" logs_in ann --role admin
 check "the overview links to a stack's port" sees 'a[href="http://h1:8082"]' h1:8082
 check "lists the gaps in protection" sees .gaps Next
-check "and the disk" sees .disk 'free of'
+check "and the disk" sees .disk free
 visit 'https://h1:8443/#/stack/blog'
 check "a backup starts" confirms 'Back up blog'
 check "and shows its progress" sees 'dialog .busy' :

@@ -9,7 +9,7 @@ cat >"$FLEET/compose.yaml" <<END
 services:
   web:
     image: web:demo
-    command: [sh, -c, 'while :; do echo tick; sleep 1; done']
+    command: [sh, -c, 'while :; do echo tick; echo -e "/cart \e[31m500\e[0m"; sleep 1; done']
     environment: {COLOUR: hunter2}
     stop_grace_period: 0s
 END
@@ -29,7 +29,8 @@ serves_named_certificate() {
 }
 check "with the certificate that the command named" serves_named_certificate
 check "the page needs no login" says '<title>' page '' ''
-check "a feed does" refuses 22 'not logged in' page feeds/cluster ''
+check "plain HTTP gets an answer" says 'needs HTTPS' on h1 curl -sS -m 5 --noproxy '*' http://127.0.0.1:24780/
+check "a feed needs a login" refuses 22 'not logged in' page feeds/cluster ''
 admin=$(log_in "$link")
 check "the first link logs in" feed_has "$admin" cluster '"name":"admin"'
 check "once" refuses 22 'was used' log_in "$link"
@@ -53,6 +54,16 @@ check "the overview has the disk" feed_has "$admin" overview '"freeBytes"'
 
 check "and the node a history" feed_has "$admin" 'node-history-1?name=h1' '"shares"'
 check "a log has pages" feed_has "$admin" 'stack-logs?name=shop&count=1' '{"edge":"2'
+check "a search ignores colours" feed_has "$admin" 'stack-logs?name=shop&search=cart%20500' '"line":'
+check "a question names what it changes" says 'shop_web stops' acts "$admin" plan-drain h1
+check "an error suggests a near name" refuses 3 'did you mean shop_web?' api service logs web
+# fits_terminal ARGUMENTS...: no line is wider than 80 columns.
+fits_terminal() {
+  lacks '.\{82\}' on h1 env NO_COLOR=1 script -qec "stty cols 80 rows 24; $WARREN $*" /dev/null </dev/null
+}
+for list in 'node list' 'service list' 'service ps shop_web'; do
+  check "$list fits a terminal" fits_terminal "$list"
+done
 
 link_of_ann=$(api access invite ann --role viewer --validity 2h -q)
 check "an open invitation is listed" equal "$(api access list --invitations -o json | jq -c 'map([.name, .validity, .codeHash])')" \

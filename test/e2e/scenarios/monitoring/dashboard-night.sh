@@ -83,8 +83,6 @@ visit "$site/#/node/h1"
 check "the node shows who took its memory" sees table 'peak 89'
 check "and has five charts" is_true 'document.querySelectorAll(".chart").length == 5'
 check "and its present load" sees .meter %
-screen 1200 1440 light
-screenshot readme
 
 for size in '390 844 dark touch' '1360 900 light mouse'; do
   read -r width height scheme pointer <<<"$size"

@@ -31,11 +31,11 @@ sees() { eventually 40 page_has "$@"; }
 # confirms BUTTON [KEYS]
 confirms() {
   eventually 20 click "button[aria-label='$1']" && { [ $# = 1 ] || { evaluate 'document.querySelector("dialog input").value = ""' && press 'dialog input' "$2"; }; } &&
-    press 'dialog .primary' '\uE007' && sees 'dialog .notice' Done &&
+    eventually 30 press 'dialog .primary:enabled' '\uE007' && sees 'dialog .notice' Done &&
     evaluate 'document.querySelector("dialog").close()' >/dev/null
 }
 check "an empty cluster says how to deploy" sees main 'warren stack deploy'
-check "the quorum is shown" sees .managers '3 of 3 voters'
+check "the quorum is shown" sees .quorum '3 of 3 voters'
 
 markup='<script>document.title="hacked"</script><img src=x>'
 cat >"$MACHINE/compose.yaml" <<END
@@ -59,7 +59,7 @@ END
 echo hunter2 >"$MACHINE/password"
 check "a stack deploys" api stack deploy -c "$MACHINE/compose.yaml" shop
 check "its tasks appear without a reload" sees .tile shop_web.2
-check "nodes show their memory" sees .meter GiB
+check "nodes show their memory" sees .meter iB
 api service create gpu --image web:demo --constraint node.labels.gpu==yes --detach >/dev/null
 check "a pending task comes first, with its reason" sees .problems 'gpu.1 is pending'
 screenshot overview
@@ -118,8 +118,8 @@ check "the browser logged no error" equal "$(webdriver /se/log '{type: "browser"
 echo "  -- failures"
 leader=$(api cluster info -o json | jq -r .leaderId)
 ends KILL "$leader"
-check "the page outlives the leader" sees .managers "$leader✕unreachable"
-check "and shows the new one" sees .managers leader
+check "the page outlives the leader" sees .quorum '2 of 3 voters'
+check "and shows the new one" sees ".node:not([data-node=$leader]) .badge" leader
 for other in h1 h2 h3; do [ $other = "$leader" ] || break; done
 ends KILL "$other"
 check "without a quorum it says so" sees '#banner' 'No quorum'
