@@ -59,9 +59,9 @@ function live(services, limit) {
 
 function recorded({ since, periods, marks }, kind, name, limits) {
   const end = Date.now();
-  // A new server's charts begin with its first sample, and cover at least an hour.
-  const first = Math.min(Date.parse(periods[0].from), ...marks.map(({ from }) => from));
-  const start = chosenDays() < 1 ? end - hour : Math.max(Date.parse(since), Math.min(first, end - hour));
+  // A new server's charts begin with its first sample, and cover at least a quarter of an hour.
+  const first = Math.min(...periods.map(({ from }) => Date.parse(from)), ...marks.map(({ from }) => from));
+  const start = chosenDays() < 1 ? end - hour : Math.max(Date.parse(since), Math.min(first, end - hour / 4));
   const shown = periods.filter((period) => Date.parse(period.to) > start);
   const series = (read) =>
     shown.map((period) => {
@@ -107,10 +107,12 @@ function legend() {
 function history(kind, name, limits) {
   const { history: found } = state.view;
   if (!found) return pending('history');
+  // A container that crashes at once is never sampled.
+  const hasContent = found.periods.length > 0 || found.marks.some(({ kind }) => kind === 'crash');
   const whenEmpty = found.notes.length ? null : empty('Nothing was recorded in this time. A sample takes 30 seconds.');
   return [
     [state.failures.history, ...found.notes].map(notice),
-    found.periods.length ? h('div.charts', null, recorded(found, kind, name, limits)) : whenEmpty,
+    hasContent ? h('div.charts', null, recorded(found, kind, name, limits)) : whenEmpty,
   ];
 }
 

@@ -59,9 +59,9 @@ function counts() {
 
 export function overview() {
   const byNode = groupBy(openTasks(), (task) => task.nodeId);
-  const nodes = h('section.nodes', null,
-    h('div.grid', null, state.nodes.map((node) => nodeCard(node, byNode.get(node.id) ?? []))), quorum());
   const areNodesFirst = state.nodes.length <= mostLeadingNodes;
+  const nodes = h('section.nodes', null, !areNodesFirst && h('h2', null, 'Nodes'),
+    h('div.grid', null, state.nodes.map((node) => nodeCard(node, byNode.get(node.id) ?? []))), quorum());
   const stacks = stackTable();
   const others = state.services.filter((service) => !stackOf(service));
   return [

@@ -1,7 +1,11 @@
 // The arithmetic of a chart's axes. Times are in milliseconds.
 
 const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
-const timeSteps = [minute, 2 * minute, 15 * minute, hour, 3 * hour, 6 * hour, 12 * hour, day, 2 * day, 7 * day];
+const timeSteps = [
+  ...[1, 2, 5, 15, 30].map((count) => count * minute),
+  ...[1, 3, 6, 12].map((count) => count * hour),
+  ...[1, 2, 7].map((count) => count * day),
+];
 
 /**
  * Round values from 0 up to at least the peak: two to five of them.

@@ -16,7 +16,7 @@ struct NearNameInterceptor: ServerInterceptor {
     let stacks = call.deployer?.stacks
     do {
       var response = try await next(request, context)
-      guard case .success(var contents) = response.accepted else { return response }
+      var contents = try response.accepted.get()
       contents.producer = { [producer = contents.producer] writer in
         do { return try await producer(writer) } catch { throw addingNames(to: error, within: stacks) }
       }

@@ -64,7 +64,7 @@ check "shows each container" eventually 60 shows_running h1 h2 h3
 check "and each node once" equal "$(page_text 'main h3' | xargs)" 'h1 h2 h3'
 check "with its use" sees '[data-node=h3] .meters' %
 check "and the quorum" sees .quorum '3 of 3 voters'
-screen 1200 900 light
+screen 1200 670 light
 screenshot readme
 check "a stack shows its standby's lag" opens stack/shop table ' s old'
 check "and where its tasks are" sees 'td .tile.good' shop_db.1

@@ -31,7 +31,10 @@ check "'update all' names its images" asks 'Update all' "shop_app gets the new $
 check "and takes them" ends_with 'Updated shop_app'
 visit "$site/#/service/shop_app"
 check "the revision has the other image" sees pre "image: another $image:1"
-check "the old container has exited with 143" sees table 143
+logged_143() {
+  api service ps shop_app --all -o json | jq -e 'any(.status.lastExit | .code == 143 and .lastLines[-1] == "bye")'
+}
+check "the old container has logged, and exited with 143" eventually 30 logged_143
 visit "$site/#/stack/shop"
 check "the stack shows the update" sees .operation succeeded
 check "and its deploys" sees table current
@@ -69,6 +72,7 @@ check "a missing program begins its error" \
   refuses 1 'cannot start; exec: "nosuch": executable file not found' up typo --wait
 check "and is named once" equal "$(grep -c nosuch <<<"$last_output")" 1
 check "a container's name leads to its service" refuses 3 'did you mean pair_web?' api service logs pair-web-1
+check "and so does a mistyped node's" refuses 3 'did you mean h1?' api node inspect h11
 project_with loop '{web: {<<: *app, command: [sh, -c, "sleep 2; exit 3"], restart: always}}'
 up loop >/dev/null 2>&1
 check "stack list shows a crash loop" eventually 60 refuses_matching 0 '^loop .*(1 crashing)' api stack list
