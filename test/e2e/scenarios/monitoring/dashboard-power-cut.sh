@@ -29,7 +29,8 @@ pinned() { echo "deploy: {placement: {constraints: [node.id==$1]}}"; }
 check "a shop with a standby" deploy shop "web deploy: {replicas: 3}
 db volumes: ['data:/data'], x-warren: {standby: {every: 5s}}"
 check "a blog" deploy blog "web ports: ['8082:80'], $(pinned h2)"
-check "a wiki" deploy wiki "web ports: ['8083:80'], volumes: ['data:/data'], $(pinned h3)"
+mkdir "$FLEET/pages"
+check "a wiki" deploy wiki "web ports: ['8083:80'], volumes: ['$FLEET/pages:/pages'], $(pinned h3)"
 
 browser_up h5
 site=https://10.250.0.11:24780
@@ -65,7 +66,11 @@ check "and each node once" equal "$(page_text 'main h3' | xargs)" 'h1 h2 h3'
 check "with its use" sees '[data-node=h3] .meters' %
 check "and the quorum" sees .quorum '3 of 3 voters'
 screen 1200 670 light
+# The start of the browser keeps the cores busy for a while. On a busy machine the picture is taken all the same.
+eventually 15 is_true 'document.querySelector("[aria-label=CPU]").value < 50' >/dev/null || true
 screenshot readme
+check "a gap's advice names its path" sees .gaps "volume update 'h3:$FLEET/pages' --backup"
+check "the volumes include that path" opens volumes table "$FLEET/pages"
 check "a stack shows its standby's lag" opens stack/shop table ' s old'
 check "and where its tasks are" sees 'td .tile.good' shop_db.1
 check "it fits" pictures calm-stack
