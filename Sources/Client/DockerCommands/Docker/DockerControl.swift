@@ -88,6 +88,7 @@ extension ContainerIndex {
     if services.isEmpty { return }
     try await ServiceControlCall(client: client, options: options, untilStarted: true)
       .run(action, on: services.map(\.spec.name), grace: seconds.map(StopTimeout.grace), signal: signal)
-    if action == .stop || action == .kill { try await removeAfterExit(services) }
+    let started = services.filter { !ServiceControl(wire: $0.control).isOnlyCreated }
+    if action == .stop || action == .kill { try await removeAfterExit(started) }
   }
 }

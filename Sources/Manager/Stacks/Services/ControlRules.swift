@@ -26,6 +26,8 @@ package enum ControlRules {
   ) throws {
     var service = old
     try service.requireChangeable()
+    // As in Docker, a container that was only created stays so.
+    if action == .stop, service.control.isOnlyCreated { return }
     service.request(action, grace: grace, signal: signal)
     if !service.control.isStopped { try PortLoans.requireReturned(to: service, in: transaction.view) }
     for task in transaction.view.wantedTasks(of: service) {

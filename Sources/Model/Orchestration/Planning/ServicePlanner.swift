@@ -193,6 +193,9 @@ package struct ServicePlanner {
 
   private mutating func create(_ slot: Slot, _ template: Template) {
     if service.appliedControl.isStopped, !service.appliedControl.isOnlyCreated { return }
+    // An ended task that a restart runs again waits for that restart's turn, or it would start twice.
+    let awaitsRestart = service.control.generation != service.appliedControl.generation
+    if awaitsRestart, members(of: slot).min(by: Self.isRetiredLater)?.leavesFiles == true { return }
     if service.unpreparedRevisions.contains(template.number) {
       if template.number == service.revision { blockedSlot = blockedSlot ?? slot.key }
       return

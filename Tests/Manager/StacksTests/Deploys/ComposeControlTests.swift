@@ -127,6 +127,8 @@ import WarrenProto
     try stack.cluster.work()
     let created = try task("web")
     #expect(created.isPlaced && created.control.isOnlyCreated)
+    try control("web", .stop)
+    #expect(try task("web").control.isOnlyCreated)
     try control("web", .start)
     #expect(try task("web").id == created.id && !task("web").control.isStopped)
   }
