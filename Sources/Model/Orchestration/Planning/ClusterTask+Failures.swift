@@ -24,7 +24,8 @@ extension ClusterTask {
   /// The last lines of the task's log, as its worker reported them.
   package var lastLines: [String] {
     if let health = status.health, status.state == .running { return health.lastLines }
-    return status.lastExit?.lastLines ?? []
+    // The log of a container that could not start only repeats the reason, once for each attempt.
+    return couldNotStart ? [] : status.lastExit?.lastLines ?? []
   }
 
   /// When the current attempt began to run, by the managers' clock.

@@ -205,10 +205,7 @@ package struct TaskMachine: Sendable {
       // Keep the last log lines on every restart, even after exit code 0. A crash-looping program may just print its
       // usage and exit with 0.
       let isRestarted = if case .restart? = record.next { true } else { false }
-      // The log of a container that could not start only repeats the reason, once for each attempt.
-      if isRestarted || record.status.lastExit?.code != 0, record.status.lastExit?.cause != .couldNotStart {
-        record.status.lastExit?.lastLines = lines
-      }
+      if isRestarted || record.status.lastExit?.code != 0 { record.status.lastExit?.lastLines = lines }
       return proceed(record.next ?? .shutdown, now: now)
     case (.timer, .waiting): return create(now: now)
     case (.timer, .running(let since)): return timedOut(since: since, now: now)
