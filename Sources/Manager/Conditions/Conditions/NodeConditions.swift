@@ -136,7 +136,8 @@ enum NodeConditions {
     guard let first = stacks.first, !node.reportedFaults.isTakeoverRunning else { return [] }
     var condition = node.warning(
       "takeover-unfinished", "has not finished taking \(stacks.abridgedList) over from Docker",
-      next: "on \(node.id), run the takeover again, or go back with: warren takeover --undo \(first.shellWord)")
+      next: "on the machine where it began, run the takeover again, or go back with: "
+        + "warren takeover --undo \(first.shellWord)")
     condition.stacks = stacks
     return [condition]
   }
