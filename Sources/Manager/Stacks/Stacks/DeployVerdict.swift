@@ -181,7 +181,7 @@ package struct DeployVerdict {
 
   private mutating func judge(step: ClusterTask) {
     if let reason = step.stepFailure ?? placementFailure(of: step) {
-      let message = "was not started; \(reason)"
+      let message = "was not started; \(reason); correct that and deploy again"
       failures.append(Problem(name: step.serviceName, message: message, lastLines: step.lastLines, isOwnWords: true))
     } else {
       waiting.append(Problem(name: step.serviceName, message: "runs its pre_start steps"))

@@ -98,6 +98,7 @@ package struct Reconciler {
     let tasks = transaction.tasks(ofService: service.id)
     let isPrepared = service.awaitsSteps && hasRunSteps(service, tasks, in: transaction)
     if isPrepared { service.unpreparedRevisions.remove(service.revision) }
+    let rollsBack = rollBackAfterFailedStep(&service, in: transaction)
     let staying = tasks.filter { task in
       guard task.isMeantToRun, let node = task.nodeID.flatMap({ nodes[$0] }) else { return false }
       guard node.availability == .drain || node.isRebooting || node.state == .down,
@@ -116,8 +117,27 @@ package struct Reconciler {
     if staying.contains(where: { $0.nodeID.map(nodes.isUp) == false }) {
       plan.wakeAt = min(plan.wakeAt ?? now + .seconds(10), now + .seconds(10))
     }
-    if begins || applies || isPrepared, plan.service == nil, !plan.removesService { plan.service = service }
+    if begins || applies || isPrepared || rollsBack, plan.service == nil, !plan.removesService {
+      plan.service = service
+    }
     return plan
+  }
+
+  /// Applies `failure_action: rollback` to a failed step of `pre_start`. A pause would restart the old version on data
+  /// that the step may have changed, so with any other action the update keeps waiting for its steps.
+  /// - Returns: whether a rollback has begun.
+  private func rollBackAfterFailedStep(
+    _ service: inout ClusterService, in transaction: some ReconcilerTransaction
+  ) -> Bool {
+    guard service.awaitsSteps, let rollout = service.rollout, rollout.kind == .update, rollout.state == .running,
+      service.rolloutPolicy.failureAction == .rollback,
+      let step = service.currentStep(among: transaction.runs(ofService: service.id)), step.status.state == .failed,
+      let reason = step.stepFailure
+    else { return false }
+    do { try service.rollBack(to: rollout.from, because: reason, at: now) } catch { return false }
+    service.rollout?.isRolledBackByFailure = true
+    service.rollout?.lastLines = step.lastLines
+    return true
   }
 
   /// Whether the last step of `pre_start` has completed, or an update has returned to a revision that still has a task.

@@ -63,6 +63,19 @@ import Testing
     #expect(fixture.started == ["first", "second-broken", "first", "second-broken", "first", "second", "web:2"])
   }
 
+  @Test mutating func aFailedStepRollsTheUpdateBackIfThePolicySaysSo() throws {
+    for (number, step) in [(1, "step"), (2, "step-broken")] {
+      try fixture.deploy(
+        Self.release(number, steps: [step]) {
+          Self.withData(&$0)
+          $0.update.failureAction = .rollback
+        })
+    }
+    #expect(fixture.started == ["step", "web:1", "step-broken", "web:1"])
+    let rollout = try #require(try fixture.service("web").rollout)
+    #expect(rollout.isRolledBackByFailure && rollout.message.contains("pre_start[0] failed"))
+  }
+
   @Test(arguments: [true, false])
   mutating func aStepHasTheServicesDataOnlyOnceItsWriterHasStopped(hasData: Bool) throws {
     try fixture.deploy(Self.release(1) { if hasData { Self.withData(&$0) } })
