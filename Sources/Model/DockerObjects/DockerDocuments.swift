@@ -106,7 +106,7 @@ package struct DockerDocuments {
         id: service.id.rawValue, name: spec.name, labels: spec.labels,
         attributes: ["mode": [replicas == nil ? "global" : "replicated"]], isOfSwarm: true
       ) {
-        let wanted = (tasks[service.id] ?? []).filter(\.isMeantToRun)
+        let wanted = (tasks[service.id] ?? []).filter { $0.isMeantToRun && $0.run == nil }
         let endpoint: [String: Any] = [
           "Mode": spec.task.isRoundRobin ? "dnsrr" : "vip", "Ports": spec.task.ports.map(Self.port),
         ]
@@ -117,7 +117,8 @@ package struct DockerDocuments {
         let mode: [String: [String: Int]] = replicas.map { ["Replicated": ["Replicas": $0]] } ?? ["Global": [:]]
         var body = Self.swarmObject(service.id.rawValue, service.meta)
         let template = Self.template(spec.task, own, digest: service.imageDigests[service.revision] ?? "")
-        body["UpdateStatus"] = service.rollout.map(Self.updateStatus)
+        let stepFailure = service.currentStep(among: tasks[service.id] ?? [])?.stepFailure
+        body["UpdateStatus"] = service.rollout.map { Self.updateStatus($0, stepFailure: stepFailure) }
         body["Spec"] =
           ["Name": spec.name, "Labels": spec.labels, "TaskTemplate": template, "Mode": mode, "EndpointSpec": endpoint]
           as [String: Any]
@@ -218,15 +219,18 @@ package struct DockerDocuments {
     return template
   }
 
-  private static func updateStatus(_ rollout: Rollout) -> [String: Any] {
+  /// - Parameter stepFailure: why a step of `pre_start` blocks the rollout, which is then as good as paused.
+  private static func updateStatus(_ rollout: Rollout, stepFailure: String?) -> [String: Any] {
     let isRollback = rollout.kind == .rollback
     let state =
-      switch rollout.state {
+      switch stepFailure == nil ? rollout.state : .paused {
       case .running, .staged, .promoted: isRollback ? "rollback_started" : "updating"
       case .paused: isRollback ? "rollback_paused" : "paused"
       case .completed: isRollback ? "rollback_completed" : "completed"
       }
-    var status: [String: Any] = ["State": state, "Message": rollout.message, "StartedAt": rollout.startedAt.rfc3339]
+    var status: [String: Any] = [
+      "State": state, "Message": stepFailure ?? rollout.message, "StartedAt": rollout.startedAt.rfc3339,
+    ]
     status["CompletedAt"] = rollout.endedAt?.rfc3339
     return status
   }

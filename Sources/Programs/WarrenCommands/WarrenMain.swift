@@ -10,7 +10,9 @@ import ProgramSupport
 /// The entry point: parses and runs a command, and turns an error into one line and an exit status.
 package enum WarrenMain {
   package static func run(_ commandLine: [String]) async -> Never {
-    let link = DockerLink(commandLine, dockerHost: Environment.process["DOCKER_HOST"])
+    let environment = Environment.process
+    let link = DockerLink(
+      commandLine, dockerHost: environment["DOCKER_HOST"], dockerContext: environment["DOCKER_CONTEXT"])
     let arguments = link.arguments
     // Use `_exit`, because `exit` lets libraries such as swift-subprocess wait for their threads. No output is
     // buffered, so none is lost. Ignore SIGPIPE so that a closed pipe does not abort the command; see `Terminal.write`.

@@ -18,7 +18,7 @@ package enum ClusterTarget: Sendable {
   /// The `--context` given to `warren docker`. Its subcommands accept only Docker's options, so they get the context
   /// through this task-local value.
   @TaskLocal package static var dockerContext: String?
-  /// The `-H` or `DOCKER_HOST` of the `docker` link, if it names another machine.
+  /// The daemon that the `docker` link was told to use, unless that is a local one.
   @TaskLocal package static var dockerHost: String?
 
   /// Chooses the cluster. Options take precedence over the environment, and the environment over the current context.
@@ -41,7 +41,7 @@ package enum ClusterTarget: Sendable {
       // The error does not quote the address, which may hold a password.
       throw WarrenError(
         .invalidArgument,
-        "DOCKER_HOST or -H names a daemon that Warren cannot reach; nothing was changed; "
+        "DOCKER_HOST, DOCKER_CONTEXT or -H names a daemon that Warren cannot reach; nothing was changed; "
           + "use ssh://USER@HOST or WARREN_CONTEXT, or unset it for this machine")
     }
     return (.ssh(SSHContext(ssh: [try SSHDestination(dockerHost).url])), nil)

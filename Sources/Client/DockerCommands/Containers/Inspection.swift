@@ -87,6 +87,9 @@ struct Inspection {
       "State": try state(of: found),
       "Config": Value(fields: config), "Mounts": Value(list: mounts(of: task)), "NetworkSettings": network(of: found),
       "HostConfig": hostConfig(of: found), "Node": Value(task.nodeID?.rawValue ?? ""),
+      // A task and its container have one id here, and Swarm's scripts inspect the task to find the container.
+      "NodeID": Value(task.nodeID?.rawValue ?? ""), "ServiceID": Value(task.serviceID.rawValue),
+      "Status": Value(fields: ["ContainerStatus": Value(texts: ["ContainerID": task.id.rawValue])]),
     ])
   }
 

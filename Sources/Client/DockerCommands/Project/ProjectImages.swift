@@ -122,8 +122,11 @@ struct ProjectImages {
       throw WarrenError(.unavailable, "no node that runs tasks is ready to pull \(image); see 'warren node list'")
     }
     let targets = ready.map(\.id).filter(holders.contains)
+    // A deployer is refused for naming a service that does not exist yet.
+    let named = users + declared.disabledServices
+    let existing = named.filter { name in deployed.contains { $0.spec.name == name } }
     return try await client.pull(
-      image, on: targets.isEmpty ? [fallback] : targets, for: users + declared.disabledServices, isQuiet: isQuiet,
+      image, on: targets.isEmpty ? [fallback] : targets, for: existing.isEmpty ? named : existing, isQuiet: isQuiet,
       project.options)
   }
 }

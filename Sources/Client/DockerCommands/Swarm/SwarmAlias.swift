@@ -27,7 +27,8 @@ struct SwarmAlias {
     switch (path.first, path.last) {
     case ("stack", "config"), ("service", "scale"), ("service", "rollback"): command = path
     case ("service", "update"):
-      command = words.contains("--rollback") ? ["service", "rollback"] : path
+      let rollsBack = words.map(\.keyAndValue).contains { $0 == "--rollback" && FlagTable.boolean($1) != false }
+      command = rollsBack ? ["service", "rollback"] : path
       spellings = Self.updateSpellings
       ignored = ["--with-registry-auth", "--no-resolve-image", "--rollback"]
     case ("service", "logs"):

@@ -36,8 +36,9 @@ struct SwarmCluster {
     var records = nodes.map(CatalogRecord.init)
     records += networks.filter { $0.id != ClusterNetwork.default.id }.map(CatalogRecord.network)
     records += try services.map { .service(try ClusterService(wire: $0)) }
-    records += tasks.filter { $0.run == nil }.map { task in
+    records += tasks.filter { $0.run == nil || $0.run?.isJob == true }.map { task in
       var shown = CatalogRecord.shown(task)
+      shown.run = task.run
       shown.status.message = task.status.message
       return .task(shown)
     }

@@ -9,17 +9,13 @@ struct SwarmInspectOptions: ParsableArguments {
   @Option(name: .shortAndLong, help: "json, or a template such as '{{.Spec.Name}}'.") var format: String?
 
   /// Prints the objects that exist, and then throws if any is missing, as Docker does.
-  /// - Parameter optionalField: a field that the JSON may omit, but that a template can test for.
-  func print(_ noun: String, optionalField: String? = nil, find: (String) throws -> DockerDocument?) throws {
+  func print(_ noun: String, find: (String) throws -> DockerDocument?) throws {
     var records: [Google_Protobuf_Struct] = []
     var missing: [String] = []
     for name in names {
-      guard var record = try find(name).map({ try Google_Protobuf_Struct(document: $0.body()) }) else {
+      guard let record = try find(name).map({ try Google_Protobuf_Struct(document: $0.body()) }) else {
         missing.append(name)
         continue
-      }
-      if let optionalField, format?.contains(optionalField) == true, record[optionalField] == nil {
-        record[optionalField] = Google_Protobuf_Value(nilLiteral: ())
       }
       records.append(record)
     }

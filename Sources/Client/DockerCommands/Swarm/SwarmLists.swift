@@ -44,12 +44,14 @@ extension ListOptions {
       columns: ["ID": "ID", "Name": "NAME", "Mode": "MODE", "Replicas": "REPLICAS", "Image": "IMAGE", "Ports": "PORTS"])
   }
 
-  /// Prints the selected tasks by replica, with each one's newest task first.
+  /// Prints the selected tasks by replica, with each one's current task before its history.
   func print(tasksOf workload: DockerDocuments, in cluster: SwarmCluster, where isShown: (ClusterTask) -> Bool) throws {
     let objects = try objects(among: workload.tasks).indexed { $0.at("ID").stringValue }
     let tasks = workload.catalog.tasks.filter(isShown).sorted {
-      ($0.serviceName, $0.slot, $0.displayName, $1.meta.createdAt)
-        < ($1.serviceName, $1.slot, $1.displayName, $0.meta.createdAt)
+      // Each run of a job has a name of its own, and the latest one comes first.
+      let names = [$0, $1].map { $0.run == nil ? $0.displayName : "" }
+      return ($0.serviceName, $0.slot, names[0], $0.isMeantToRun ? 0 : 1, $1.meta.createdAt)
+        < ($1.serviceName, $1.slot, names[1], $1.isMeantToRun ? 0 : 1, $0.meta.createdAt)
     }
     var named: Set<String> = []
     let records = tasks.compactMap { task -> Record? in

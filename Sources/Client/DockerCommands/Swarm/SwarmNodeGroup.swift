@@ -73,7 +73,7 @@ struct SwarmNodeInspect: AsyncParsableCommand {
   func run() async throws {
     try await SwarmCluster.connected { cluster in
       let nodes = try await cluster.nodeDocuments()
-      try inspected.print("node", optionalField: "ManagerStatus") { name in
+      try inspected.print("node") { name in
         (try? cluster.node(name)).flatMap { nodes.find($0.rawValue) }
       }
     }
@@ -100,6 +100,8 @@ struct SwarmNodeUpdate: AsyncParsableCommand {
       request.labels = Dictionary(labelAdd.map(\.keyAndValue)) { $1 }
       request.removedLabels = labelRm
       if let availability { request.availability = availability == .drain ? .drain : .active }
+      // Swarm stops the tasks at once, and scripts do not wait long for that.
+      if availability == .drain { request.drainGrace = Duration.seconds(30).wire }
       _ = try await cluster.client.call { [request] in try await $0.updateNode(request, options: call) }
       Terminal.safeLine(name)
       guard availability == .drain else { return }

@@ -53,7 +53,7 @@ struct SwarmServiceInspect: AsyncParsableCommand {
 
   func run() async throws {
     try await SwarmCluster.connected { cluster in
-      try inspected.print("service", optionalField: "UpdateStatus", find: try await cluster.workload().services.find)
+      try inspected.print("service", find: try await cluster.workload().services.find)
     }
   }
 }

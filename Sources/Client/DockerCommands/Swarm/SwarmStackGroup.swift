@@ -83,12 +83,17 @@ struct SwarmStackRm: AsyncParsableCommand {
   func run() async throws {
     let options = ClientSettings()
     try await options.withClient { client in
+      let networks = try await client.allNetworks(options.callOptions)
       var missing: [String] = []
       for name in names {
         let project = Project(name: name, outline: nil, options: options)
-        // A stack without services may still have networks and secrets.
-        if try await project.deployed([], client).isEmpty { missing.append(name) }
-        try await project.deleteStack(isDown: false, client)
+        // A stack whose services were removed one by one still has its networks.
+        let hasNetwork = networks.contains { $0.labels[ServiceSpec.stackLabel] == name }
+        if try await project.deployed([], client).isEmpty, !hasNetwork {
+          missing.append(name)
+        } else {
+          try await project.deleteStack(isDown: false, client)
+        }
       }
       if missing.isEmpty { return }
       throw WarrenError(

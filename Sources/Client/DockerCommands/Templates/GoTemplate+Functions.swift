@@ -30,6 +30,7 @@ extension GoTemplate {
         guard arguments[0].scalarType == nil else { throw error("join needs a list") }
         return Operand(printed: arguments[0].elements.map(\.value.text).joined(separator: texts[1]))
       case ("split", 2):
+        guard !texts[1].isEmpty else { throw error("split needs a separator") }
         let parts = values[0].stringValue.split(separator: values[1].stringValue, omittingEmptySubsequences: false)
         return Operand(.init(texts: parts.map(String.init)))
       case ("println", _): return Operand(printed: texts.joined(separator: " ") + "\n")

@@ -11,6 +11,13 @@ extension GoTemplate {
   }
 
   private struct Renderer {
+    /// The fields that Docker's JSON omits when they are empty, but that its templates can use. Each has the name of a
+    /// field that the same object always has.
+    private static let omittedFields = [
+      "Health": "Running", "UpdateStatus": "ServiceStatus", "ManagerStatus": "Description", "Env": "Image",
+      "Secrets": "Image", "Configs": "Image",
+    ]
+
     /// The variables in the order of their declarations, so that the innermost one of a name comes last.
     var variables: [(name: String, value: Operand)]
     let labels: Google_Protobuf_Struct?
@@ -73,8 +80,7 @@ extension GoTemplate {
         if let value = fields[name] { return Operand(value) }
         if name == "ID", let id = fields["Id"] { return Operand(id) }
         if case .field(_, "Labels") = base, try evaluate(base).scalarType == nil { return .absent }
-        // Docker's JSON omits `Health` without a check, but its templates can test for it.
-        if name == "Health", fields["Running"] != nil { return Operand(nil) }
+        if let sibling = Self.omittedFields[name], fields[sibling] != nil, fields["Id"] == nil { return Operand(nil) }
         let known =
           fields.isEmpty ? "the value before it has no fields" : "use " + fields.keys.sorted().joined(separator: ", ")
         throw error("there is no field .\(name); \(known)")

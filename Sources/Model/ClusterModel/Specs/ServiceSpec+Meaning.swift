@@ -22,6 +22,8 @@ extension ServiceSpec {
       }
     }
     var container = task.container
+    // For the same reason, the container gets the labels that its log driver sends.
+    for key in container.options.logLabels where labels[key] != nil { container.labels[key] = labels[key] }
     (container.env, container.hostname) = (container.env.map(expand), expand(container.hostname))
     for index in container.mounts.indices where container.mounts[index].kind == .volume {
       container.mounts[index].source = expand(container.mounts[index].source)

@@ -11,6 +11,7 @@ struct SwarmCommandLineTests {
     ("service update --force --with-registry-auth --detach=false web", "service update web --force"),
     ("service update web --limit-memory 1g -u app -d", "service update web --memory=1g --user=app --detach"),
     ("service update --rollback web", "service rollback web"),
+    ("service update --rollback=true web", "service rollback web"),
     ("service logs --raw --tail all --no-trunc -f web", "service logs web --no-prefix --follow"),
     ("service scale a=1 b=2", "service scale a=1 b=2"),
     ("secret create -l a=b key -", "secret create key - --quiet --label=a=b"),

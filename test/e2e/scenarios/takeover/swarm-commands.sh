@@ -51,6 +51,7 @@ check "and Warren the same ones" diff "$log/swarm.messages" "$log/warren.message
 echo "  -- which cluster"
 check "-H wins over DOCKER_HOST" says node2 in_job DOCKER_HOST=tcp://node2:2375 docker -H ssh://me@node1 node ls
 check "another remote daemon is refused" refuses 1 'use ssh://' in_job DOCKER_HOST=tcp://node2:2375 docker node ls
+check "and so is a context of Docker" refuses 1 DOCKER_CONTEXT in_job DOCKER_CONTEXT=prod docker node ls
 check "Warren's context wins" says node2 in_job "HOME=$MACHINE/laptop" DOCKER_HOST=tcp://node2:2375 docker node ls
 check "only the link reads DOCKER_HOST" refuses 1 warren.sock in_job DOCKER_HOST=ssh://me@node1 "$WARREN" docker node ls
 
