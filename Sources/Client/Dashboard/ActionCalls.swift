@@ -34,7 +34,7 @@ struct ActionCalls {
     case .checkAll: try await updates.check(stack: "")
     case .planStackUpdate: try await updates.plan(stack: target)
     case .planUpdateAll: try await updates.plan(stack: "")
-    case .updateAll: try await updates.updateAll()
+    case .updateAll: try await updates.updateAll(confirming: value)
     case .planRollback: ActionReceipt(notes: try await plans.rollback(ofService: target, to: UInt64(value)))
     case .planStackRollback: ActionReceipt(notes: try await plans.rollback(ofStack: target))
     case .planDrain: ActionReceipt(notes: try await plans.drain(of: target))

@@ -14,7 +14,10 @@ struct ActionPlans {
     let number = revision == 0 ? service.rollout.fromRevision : revision
     let image = service.spec.task.container.image
     let earlier = service.history.first { $0.number == number }?.task.container.image ?? image
-    let change = earlier == image ? [] : ["\(name): \(image) → \(earlier)"]
+    var change = earlier == image ? [] : ["\(name): \(image) → \(earlier)"]
+    if earlier == image, let digest = service.imageDigests[number], digest != service.imageDigests[service.revision] {
+      change = ["\(name) returns to an earlier image of \(image)."]
+    }
     guard let stack = service.stack else { return change }
     let summary = try await unlessMissing { try await client.stack(stack, call).summary }
     return change + (summary.map(Self.pause) ?? [])
@@ -25,9 +28,15 @@ struct ActionPlans {
     guard let current = stack.deploys.first, let target = stack.deploys.first(where: { $0.number == current.previous })
     else { return [] }
     let undone = stack.deploys.filter { $0.number > target.number }.flatMap(\.changes).map(\.name)
+    let running = try await client.allServices(stack: name, call).indexed(by: \.spec.name)
+    func hasMoved(_ service: String) -> Bool {
+      guard let now = running[service], let digest = current.previousDigests[service] else { return false }
+      return digest != now.imageDigests[now.revision]
+    }
     let changes = Set(undone).sorted().map { name in
       switch (current.images[name], target.images[name]) {
       case (let image?, let earlier?) where image != earlier: "\(name): \(image) → \(earlier)"
+      case (let image?, _?) where hasMoved(name): "\(name) returns to an earlier image of \(image)."
       case (_?, nil): "\(name) is deleted."
       default: "\(name) returns to what it was."
       }

@@ -35,7 +35,14 @@ struct UpdateCalls {
     return ActionReceipt(notes: (lines.isEmpty && problems.isEmpty ? [Self.noNews] : lines) + problems)
   }
 
-  func updateAll() async throws -> ActionReceipt {
+  /// - Parameter checksum: that of the plan which the user has read, as `actions.js` computes it; 0 without a plan.
+  func updateAll(confirming checksum: UInt32) async throws -> ActionReceipt {
+    if checksum != 0 {
+      let text = try await plan(stack: "").notes.joined().utf16.filter { $0 > 0x20 }
+      guard text.reduce(UInt32(0), { $0 &* 31 &+ UInt32($1) }) | 1 == checksum else {
+        throw WarrenError(.conflict, "the new images have changed since the question; nothing was updated; ask again")
+      }
+    }
     let outdated = try await outdatedServices()
     let taken = outdated.filter { Self.reasonToSkip($0, retries: false) == nil }
     let notes = outdated.compactMap { service in

@@ -35,8 +35,7 @@ extension ManagerAPI {
       try FixedAddressRules.check(of: service, in: transaction.view)
       try transaction.remember("CreateService", requestID: request.requestID, object: id.rawValue)
       let data = try dataPlan(survey, localNode: request.localNodeID).apply(to: [id], in: &transaction)
-      let pause = RollbackLimits.pause(by: service.spec, in: transaction.view)
-      return (service, data + pause + (try IngressRules.claimHosts(of: [id], in: &transaction)))
+      return (service, data + (try IngressRules.claimHosts(of: [id], in: &transaction)))
     }
     let view = store.view
     return .with {
@@ -111,7 +110,8 @@ extension ManagerAPI {
       guard isRollback else { return (service, []) }
       try StackSources.noteRollback(ofStack: service.spec.stack, in: &transaction)
       let data = try dataPlan(survey).apply(toRollbackOf: service, in: &transaction)
-      return (service, data + (try IngressRules.claimHosts(of: [service.id], in: &transaction)))
+      let pause = RollbackLimits.pause(by: service.spec, in: transaction.view)
+      return (service, data + pause + (try IngressRules.claimHosts(of: [service.id], in: &transaction)))
     }
     let view = store.view
     return .with {
@@ -195,8 +195,9 @@ extension ManagerAPI {
       $0.running = UInt32(clamping: running)
       $0.desired = UInt32(clamping: desired)
       $0.updated = UInt32(clamping: view.updated(of: service))
-      $0.unknown = UInt32(clamping: wanted.count(where: view.isStateUnknown))
-      $0.crashing = UInt32(clamping: wanted.count { $0.isInCrashLoop(at: now) && !view.isOnDownNode($0) })
+      $0.unknown = UInt32(clamping: (wanted + view.openJobRuns(of: service)).count(where: view.isStateUnknown))
+      let crashing = wanted.count { $0.isInCrashLoop(at: now) && !view.isOnDownNode($0) }
+      $0.crashing = service.control.isStopped ? 0 : UInt32(clamping: crashing)
     }
     return answer
   }

@@ -27,6 +27,7 @@ extension Warren_V1_ServiceState {
 
   private static func ofTasks(_ service: ClusterService, in view: StoreView) -> (Level, String) {
     if service.spec.schedule != nil {
+      if view.openJobRuns(of: service).contains(where: view.isOnDownNode) { return (.bad, "node down") }
       return service.scheduleState.nextRunAt == nil ? (.idle, "stopped") : (.good, "scheduled")
     }
     let (running, desired) = view.tally(of: service)

@@ -16,7 +16,12 @@ extension StoreView {
     return (Set(running.map { Place(slot: $0.slot, node: $0.slot == 0 ? $0.nodeID : nil) }).count, desired)
   }
 
-  /// Whether the task had not ended when its node went down, so that nobody knows whether it still runs.
+  /// The runs of a job that have not ended.
+  func openJobRuns(of service: ClusterService) -> [ClusterTask] {
+    runs(ofService: service.id).filter { $0.run?.isJob == true && $0.isMeantToRun && !$0.status.state.isTerminal }
+  }
+
+  /// Whether the task may still run, because its node went down before it had ended.
   func isStateUnknown(_ task: ClusterTask) -> Bool { isOnDownNode(task) && !task.status.state.isTerminal }
 
   /// Counts the tasks at the service's current revision. After a rollout, a task must have passed the `monitor` period.

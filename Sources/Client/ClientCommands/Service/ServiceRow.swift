@@ -25,8 +25,8 @@ struct ServiceRow: ListDisplayable {
 
   private var standing: String {
     if service.deleting { return " (deleting)" }
+    if service.control.stopped { return " (stopped)" + service.tally.troubleWords }
     if !service.tally.troubleWords.isEmpty { return service.tally.troubleWords }
-    if service.control.stopped { return " (stopped)" }
     if !service.waitingFor.isEmpty { return " (\(service.waitingWords))" }
     if let next = service.nextRunWords { return " (\(next))" }
     return service.spec.isGlobal ? " (global)" : ""

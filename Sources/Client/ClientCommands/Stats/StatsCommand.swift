@@ -86,6 +86,7 @@ struct StatsCommand: AsyncParsableCommand {
       let members = try await client.allServices(stack: name, options.callOptions)
       if members.isEmpty {
         throw WarrenError(.notFound, "there is no service or stack \(name); see: warren service list")
+          .suggesting(try await client.allServices(options.callOptions).map(\.spec.name), for: name)
       }
       return (Set(members.map(\.spec.name)), by ?? .service)
     }

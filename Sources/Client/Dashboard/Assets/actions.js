@@ -54,7 +54,11 @@ async function perform(action, query, showProgress) {
 
 const title = (action, name) => (action.endsWith('-all') ? texts[action][0] : `${texts[action][0]}${texts[action][1] && action !== 'rollback-data-stack' ? '' : ':'} ${name}`);
 
-function confirm(action, name, value, detail) {
+/** Lets the server see that a plan still holds. It ignores white space, and is never 0. */
+const checksum = (text) => (text.split('').filter((unit) => unit > ' ').reduce((sum, unit) => Math.imul(sum, 31) + unit.charCodeAt(0), 0) | 1) >>> 0;
+
+function confirm(action, name, given, detail) {
+  let value = given;
   const [verb, effect, numberLabel] = texts[action];
   const dialog = document.querySelector('dialog');
   const number = numberLabel && h('input', { type: 'number', min: 0, step: 1, required: true, autofocus: true, value });
@@ -83,6 +87,7 @@ function confirm(action, name, value, detail) {
     changes.textContent = 'Planning…';
     const { succeeded, text } = await perform(`plan-${action}`, query());
     changes.textContent = succeeded ? text : '';
+    if (action === 'update-all') value = checksum(text);
     if (!succeeded) show('bad', text);
     submit.disabled = !succeeded;
   }

@@ -34,7 +34,8 @@ package struct VolumeInventory: Sendable {
     let found = inventory.unknown(in: try await currentView())
     if found.count == 1, let entry = found.first { return entry }
     throw WarrenError(
-      .notFound, "volume \(id.quoted) does not exist; an unknown volume is named by its id; see: warren volume list")
+      missing: .volume(id), "volume \(id.quoted) does not exist; an unknown volume is named by its id",
+      see: "warren volume list")
   }
 
   package var entries: [Entry] { copies.flatMap { node, copies in copies.map { (node, $0) } } }

@@ -15,7 +15,8 @@ extension WarrenError {
     let withoutSlot = wanted.lastIndex(of: "-").map { String(wanted[..<$0]) }
     let related = names.filter { plain($0) == wanted || plain($0).hasSuffix("-\(wanted)") || plain($0) == withoutSlot }
     guard related.isEmpty else { return related }
-    let distances = names.map { plain($0).editDistance(to: wanted) }
+    // Swapped letters count as one mistake.
+    let distances = names.map(plain).map { $0.sorted() == wanted.sorted() ? 1 : $0.editDistance(to: wanted) }
     let limit = min(distances.min() ?? 0, wanted.count > 5 ? 2 : 1)
     return zip(names, distances).filter { $0.1 <= limit }.map(\.0)
   }

@@ -26,7 +26,10 @@ ends_with() { click 'dialog .primary' && eventually 120 page_has 'dialog .good' 
 screen 1360 1000 light
 visit "$(api dashboard enable -q)"
 check "a login" eventually 30 click '.login button'
+check "'update all' finds nothing yet" asks 'Update all' 'No new image'
 release "$MACHINE/web.tar" app:1 two "$graceful"
+click 'dialog .primary' >/dev/null
+check "and takes no image that came after its question" sees 'dialog .bad' 'nothing was updated'
 check "'update all' names its images" asks 'Update all' "shop_app gets the new $image:1"
 check "and takes them" ends_with 'Updated shop_app'
 visit "$site/#/service/shop_app"
@@ -42,6 +45,7 @@ check "but no crash" equal "$(page_text .card.crash)" ''
 
 echo "  -- a rollback"
 check "its question names the pause of git" asks 'Roll back shop' 'Pushes to git are then not deployed'
+check "and the image" sees .plan "shop_app returns to an earlier image of $image:1"
 screenshot question-rollback
 check "and its outcome the way to resume" ends_with 'warren stack follow /srv/apps --deploy shop'
 check "so does the stack's page" sees .paused 'warren stack follow /srv/apps --deploy shop'
@@ -52,6 +56,7 @@ visit "$site/#/"
 check "'update all' leaves that image out" asks 'Update all' 'Left out: shop_app'
 check "also when it is confirmed" ends_with 'Nothing was updated'
 check "the old image runs on" runs_version shop_app one
+check "a service's rollback names the way to resume too" says 'a rollback pauses' api service rollback shop_app
 evaluate 'document.querySelector("dialog").close()' >/dev/null
 
 echo "  -- trouble"

@@ -31,7 +31,8 @@ ask /events -N -m 5 >"$log/events" 2>/dev/null &
 sleep 0.5
 api service update web --force >/dev/null 2>&1
 wait $! || true
-check "an update is a start and a die" equal "$(jq -r .Action "$log/events" | sort | xargs)" "die start"
+check "an update starts a container, and ends and removes the old one" \
+  equal "$(jq -r .Action "$log/events" | sort | xargs)" "destroy die start"
 address=$(addresses web)
 
 before=$(pid)
