@@ -26,7 +26,7 @@ struct ReplicationSchedule {
     switch stream {
     case nil, .starting: return due
     case .needsCopy: return min(due, lastCopy.end + .seconds(5))
-    case .needsShortening: return min(due, lastCopy.end + .seconds(10))
+    case .needsShortening: return min(due, max(lastCopy.start + StandbyPolicy().interval, lastCopy.end + .seconds(10)))
     case .current: return mayWait ? max(due, lastCopy.start + StandbyPolicy.intervalWithWAL) : due
     }
   }

@@ -38,7 +38,7 @@ import Testing
     var schedule = ReplicationSchedule()
     schedule.note(.copied, start: .zero, end: .seconds(3), interval: .seconds(60))
     let states: [WALStreamState?] = [nil, .starting, .needsCopy, .needsShortening, .current]
-    #expect(states.map { schedule.due(during: $0, mayWait: true).components.seconds } == [60, 60, 8, 13, 600])
+    #expect(states.map { schedule.due(during: $0, mayWait: true).components.seconds } == [60, 60, 8, 60, 600])
     #expect(schedule.due(during: .current, mayWait: false) == .seconds(60))
     schedule.note(.frozeTooLong, start: .zero, end: .seconds(100), interval: .seconds(60))
     #expect(states.allSatisfy { schedule.due(during: $0, mayWait: true) == .seconds(110) })
