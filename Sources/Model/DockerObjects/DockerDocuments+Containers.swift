@@ -10,9 +10,12 @@ extension DockerDocuments {
     return placed.filter { $0.isMeantToRun || isRunning($0) || !filled.contains($0.displayName) }
   }
 
-  package func containers(showsAll: Bool) -> [DockerDocument] {
+  /// - Parameter earlier: lists only the containers that are newer than these. A restart makes a new container.
+  package func containers(showsAll: Bool, since earlier: [ClusterTask] = []) -> [DockerDocument] {
     let networks = networksByName
-    return containerTasks.filter { showsAll || isListed($0) }.map { task in
+    func start(of task: ClusterTask) -> Timestamp { task.status.startedAt ?? task.meta.createdAt }
+    let shown = containerTasks.filter { task in earlier.allSatisfy { start(of: $0) < start(of: task) } }
+    return shown.filter { showsAll || isListed($0) }.map { task in
       let (id, names, status) = (id(of: task), names(of: task), status(of: task))
       let attributes = [
         "id": [id, task.id.rawValue], "name": names + [task.swarmName], "status": [status],

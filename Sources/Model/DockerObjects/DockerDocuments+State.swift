@@ -4,7 +4,7 @@ package import ClusterModel
 extension DockerDocuments {
   func state(of task: ClusterTask) -> ContainerState {
     var state = ContainerState(task, isUp: isUp(task))
-    // Traefik drops a container that has any health but `healthy`, so a proxy is told only what agrees with `isRunning`.
+    // Traefik drops a container that has any health but `healthy`, so a proxy sees only what agrees with `isRunning`.
     if !isForMonitor, (state.health == .healthy) != isRunning(task) { state.health = nil }
     return state
   }

@@ -27,6 +27,11 @@ package struct Filters: Sendable {
 
   package func has(_ key: String) -> Bool { values[key] != nil }
 
+  /// Separates a filter that no attribute of a document can answer from the others.
+  package func taking(_ key: String) -> (values: [String], rest: Filters) {
+    (values[key] ?? [], Filters(values.filter { $0.key != key }))
+  }
+
   package func asks(_ key: String, for anyOf: [String]) -> Bool {
     values[key]?.contains(where: anyOf.contains) ?? false
   }

@@ -74,7 +74,10 @@ package struct DockerRoutes: Sendable {
       // For a proxy, an unhealthy container does not count as running.
       let showsAll =
         query.flag("all") == true || filters.has("status") || filters.asks("health", for: ["unhealthy", "starting"])
-      return try list(documents.containers(showsAll: showsAll))
+      // A collector polls with the last container that it has seen. If that one is gone, it gets all.
+      let (since, others) = filters.taking("since")
+      let earlier = since.compactMap { task(named: $0, in: documents) }
+      return .json(try others.apply(to: documents.containers(showsAll: showsAll, since: earlier)).map { $0.body() })
     case ("containers", 3) where parts[2] == "json":
       return container(parts[1], in: documents) { .json(documents.inspection(of: $0).body()) }
     case ("containers", 3) where parts[2] == "logs":

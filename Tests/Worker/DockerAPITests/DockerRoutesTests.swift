@@ -138,6 +138,11 @@ import Testing
       } == ["die", "start", "health_status: healthy"])
   }
 
+  @Test func `The filter since lists only newer containers`() {
+    #expect(value("/containers/json", "0.Id", ["filters": #"{"since": ["t1"]}"#]) == nil)
+    #expect(value("/containers/json", "0.Id", ["filters": #"{"since": ["gone"]}"#]) == "t1")
+  }
+
   @Test func `A replaced task is no container`() {
     var old = task
     old.id = "t0"

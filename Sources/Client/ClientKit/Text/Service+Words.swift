@@ -18,7 +18,7 @@ extension Warren_V1_Service {
 }
 
 extension Warren_V1_ServiceTally {
-  /// What follows `running/desired` when those numbers alone would mislead, such as ` (1 crashing)`; otherwise empty.
+  /// The suffix of `running/desired` when those numbers alone would mislead, such as ` (1 crashing)`; else empty.
   package var troubleWords: String {
     let parts = [(crashing, "crashing"), (unknown, "unknown")].filter { $0.0 > 0 }.map { "\($0) \($1)" }
     return parts.isEmpty ? "" : " (\(parts.joined(separator: ", ")))"

@@ -3,7 +3,7 @@ package protocol ListDisplayable: Sendable {
   static var header: [String] { get }
   /// The text for an empty list, such as `No services found`.
   static var emptyText: String { get }
-  /// What the table gives up on a terminal that is too narrow for it.
+  /// How the table shrinks on a terminal that is too narrow for it.
   static var narrowing: TextTable.Narrowing { get }
   /// One cell per column of `header`.
   var cells: [String] { get }

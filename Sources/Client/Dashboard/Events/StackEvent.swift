@@ -11,7 +11,7 @@ struct StackEvent: Encodable {
   }
 
   let commit: String
-  /// What `stack follow` does with the stack.
+  /// The stack's state under `stack follow`.
   let summary: EncodableMessage
   /// Newest first.
   let deploys: [EncodableMessage]

@@ -45,8 +45,8 @@ struct SwarmStackDeploy: AsyncParsableCommand {
     }
   }
 
-  /// Pulls the tags that deployed services keep, since a deploy looks up only the tags that change. Scripts push one tag
-  /// again and again, and rely on the deploy to roll it out.
+  /// Pulls the tags that deployed services keep, since a deploy looks up only the tags that change. Scripts push one
+  /// tag again and again, and rely on the deploy to roll it out.
   private func pullKeptTags(of declared: DocumentSet, _ client: WarrenClient, _ options: ClientSettings) async throws {
     let project = Project(name: declared.stack ?? name, outline: nil, options: options)
     let deployed = Set(try await project.deployed([], client).map(\.spec.task.container.image))

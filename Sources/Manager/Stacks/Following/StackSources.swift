@@ -27,14 +27,14 @@ package enum StackSources {
     !service.deleting && service.control.isStopped && !service.isDormant
   }
 
-  /// What the owner has to do to end the stack's hold.
+  /// The advice for ending the stack's hold.
   static func resumption(of stack: ClusterStack, from source: StackSource, in view: StoreView) -> String {
     guard hold(of: stack, in: view) == stoppedHold else { return resumption(ofStack: stack.name, from: source) }
     let stopped = view.services(ofStack: stack.name).filter(holdsStack).map(\.spec.name).sorted()
     return "warren service start \(stopped.joined(separator: " "))"
   }
 
-  /// What ends a hold that needs a deploy by hand. The first command writes the commit's files, which passes held back.
+  /// The commands that end a hold by a manual deploy. The first one writes the commit's files, which passes held back.
   static func resumption(ofStack name: String, from source: StackSource) -> String {
     "on node \(source.node), run 'warren stack follow \(source.checkout.shellWord) --deploy \(name)', "
       + "and then deploy it by hand"

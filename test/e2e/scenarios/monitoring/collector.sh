@@ -7,7 +7,7 @@ export API=h1
 require "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 require "it has the collector's image" api image load "$(debian_image rsyslog)" --timeout 5m
-on sink setsid busybox nc -lk -p 514 -e sh -c 'cat >>"$0"' "$log/received" </dev/null >/dev/null 2>&1 &
+on sink setsid busybox nc -ll -p 514 -e sh -c 'cat >>"$0"' "$log/received" </dev/null >/dev/null 2>&1 &
 disown
 talk() { service "$1" -- sh -c "while sleep 0.5; do echo line of $1; done"; }
 require "a service runs" talk earlier
@@ -16,5 +16,5 @@ require "the example deploys" on h1 env "RECEIVER=$(on sink hostname -I | cut -d
 require "another service starts" talk later
 for name in earlier later; do
   check "the receiver gets the lines of $name, with its name" \
-    eventually 60 grep -m1 -E "^<[0-9]+>1 .* $name - - - line of $name" "$log/received"
+    eventually 30 grep -m1 -E "^<[0-9]+>1 .* $name - - - line of $name" "$log/received"
 done
