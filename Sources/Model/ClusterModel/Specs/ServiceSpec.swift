@@ -24,7 +24,7 @@ package struct ServiceSpec: Hashable, Sendable {
   package var startsAfterCompletion: [String] = []
   /// The services in `startsAfter` that only have to be running, whether or not they are healthy.
   package var startsAfterStart: [String] = []
-  /// Those of `startsAfter` without which the service starts if they fail, or are stopped.
+  /// The services in `startsAfter` whose failure or stop does not keep this one from starting.
   package var startsAfterOptional: [String] = []
   /// Those of `startsAfter` whose replacement by a deploy restarts this service's containers.
   package var restartsWith: [String] = []

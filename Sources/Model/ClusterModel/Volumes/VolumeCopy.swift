@@ -70,7 +70,7 @@ package struct NodeData: Hashable, Sendable {
     package init() {}
   }
 
-  /// What Docker has on the node's machine.
+  /// Docker's objects on the node's machine.
   package struct Docker: Hashable, Sendable {
     package struct Volume: Hashable, Sendable {
       package var path: String
