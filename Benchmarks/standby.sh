@@ -123,6 +123,8 @@ measure_wal() {
   plain=$(rate_during await_copies 2)
   quietly api volume update data --wal
   quietly eventually 600 standby_is data '.walLag != null'
+  # The lag can show before the copy that it continues is logged, so begin at the end of a copy.
+  await_copies 1
   began=$SECONDS
   streamed=$(rate_during await_copies 1)
   period=$((SECONDS - began))
