@@ -2,8 +2,8 @@
 package struct DockerLink {
   /// The arguments, after the subcommand that the link stands for, and without `-H`.
   package let arguments: [String]
-  /// The link's `-H` or `DOCKER_HOST`, or else its `DOCKER_CONTEXT`. Nil for a local socket, and if Warren was run under
-  /// its own name.
+  /// The link's `-H` or `DOCKER_HOST`, or else its `DOCKER_CONTEXT`. Nil for a local socket, and if Warren was run
+  /// under its own name.
   package let remoteHost: String?
 
   package init(_ commandLine: [String], dockerHost: String? = nil, dockerContext: String? = nil) {

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// What the API's clients see of a `ContainerState`. To a proxy, a container runs only while it should get requests.
+/// A `ContainerState` as the API shows it. To a proxy, a container runs only while it should get requests.
 extension DockerDocuments {
   func state(of task: ClusterTask) -> ContainerState {
     var state = ContainerState(task, isUp: isUp(task))
