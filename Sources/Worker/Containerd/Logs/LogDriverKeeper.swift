@@ -1,4 +1,3 @@
-import CLinux
 import ChildProcess
 import ClusterModel
 import Foundation
@@ -33,7 +32,8 @@ struct LogDriverKeeper {
         if attempts > 1 { warn(TaskStatus.restartedLogDriverWarning) }
         pipes = opened
         attempts = 0
-        try await Self.awaitExit(of: driver)
+        // If the driver cannot be watched, look for it again later.
+        if try await !ProcessExit.wait(for: driver) { try await Task.sleep(for: .seconds(5)) }
       } else {
         if pipes.isEmpty { pipes = abandonedPipes() }
         if !pipes.isEmpty { try await start(reading: pipes) }
@@ -90,19 +90,5 @@ struct LogDriverKeeper {
     var request = pollfd(fd: pipe.fileDescriptor, events: Int16(POLLIN), revents: 0)
     poll(&request, 1, 0)
     return Int32(request.revents)
-  }
-
-  private static func awaitExit(of pid: Int32) async throws {
-    let process = clinux_open_process(pid)
-    // The process is gone already, or the kernel is older than 5.3. The caller looks for it again.
-    guard process >= 0 else { return try await Task.sleep(for: .seconds(5)) }
-    let (exits, exit) = AsyncStream<Never>.makeStream()
-    let source = DispatchSource.makeReadSource(fileDescriptor: process)
-    source.setEventHandler { exit.finish() }
-    source.setCancelHandler { close(process) }
-    source.activate()
-    for await _ in exits {}
-    source.cancel()
-    try Task.checkCancellation()
   }
 }

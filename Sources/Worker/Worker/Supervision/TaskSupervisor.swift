@@ -41,6 +41,9 @@ package final class TaskSupervisor: Sendable {
   var serviceName: String { record.task.serviceName }
   let stopped: StoppedTaskAccess
   private let record: TaskRecord
+  /// Only functions that are not inlined into `run` touch it. Each copy would otherwise take room in that async frame,
+  /// which lives as long as the task.
+  private let machine: NIOLockedValueBox<TaskMachine>
   private let found: RuntimeContainer.State?
   private let around: Surroundings
   private let events: AsyncStream<TaskMachine.Event>
@@ -48,7 +51,6 @@ package final class TaskSupervisor: Sendable {
   /// The container whose network namespace this task joined. Nil if none, or if a previous daemon started the task.
   private let joined = NIOLockedValueBox<String?>(nil)
   private let wasToldToStop = NIOLockedValueBox(false)
-  private let current: NIOLockedValueBox<String?>
 
   init(_ record: TaskRecord, found: RuntimeContainer.State?, _ surroundings: Surroundings) {
     id = record.task.id
@@ -57,7 +59,7 @@ package final class TaskSupervisor: Sendable {
     around = surroundings
     stopped = StoppedTaskAccess(surroundings)
     (events, mailbox) = AsyncStream.makeStream()
-    current = NIOLockedValueBox(record.container.id)
+    machine = NIOLockedValueBox(TaskMachine(record: record, boot: surroundings.boot))
   }
 
   /// The task's status when this supervisor was created. `ReportOutbox.latest` has the current one.
@@ -65,7 +67,7 @@ package final class TaskSupervisor: Sendable {
   var firstTask: ClusterTask { record.task }
 
   /// The id of the container that exists or is about to be created; nil once the task has ended.
-  var container: String? { current.withLockedValue { $0 } }
+  var container: String? { machine.withLockedValue { $0.phase == .ended ? nil : $0.container.id } }
 
   /// Whether the task has been told to stop. It is true once the event is sent, even before `TaskMachine` handles it.
   var isUnwanted: Bool { !record.task.isMeantToRun || wasToldToStop.withLockedValue { $0 } }
@@ -84,7 +86,6 @@ package final class TaskSupervisor: Sendable {
 
   /// Runs the task's state machine until the manager has forgotten the task, or until cancelled.
   package func run() async {
-    var machine = TaskMachine(record: record, boot: around.boot)
     mailbox.yield(.begin(found))
     around.lifecycle.warnings.setReceiver(of: id) { self.send($0) }
     defer { around.lifecycle.warnings.setReceiver(of: id, nil) }
@@ -94,19 +95,19 @@ package final class TaskSupervisor: Sendable {
       events: for await event in events {
         // Leave the loop if cancelled: events from cancelled work say nothing about the container's real state.
         guard (try? await stopped.suspend()) != nil else { break }
-        defer { stopped.resume(with: machine, after: jobs.removal) }
-        let actions = machine.handle(event, now: around.now())
-        current.withLockedValue { $0 = machine.phase == .ended ? nil : machine.container.id }
+        defer { resumeFileAccess(after: jobs.removal) }
+        let actions = handle(event)
         for action in actions {
           switch action {
           case .save:
             await end(jobs.backlog)
-            let record = machine.record
             // Before a container is created, started or scheduled, retry the journal write until it succeeds. In other
             // cases retry in the background: if the disk is full, a stop or a removal may be what frees space.
             let canWait =
               !actions.contains(where: \.runsSomething) || actions.contains(.stop) || actions.contains(.remove)
-            if await !save(record, tries: canWait ? 1 : .max) { jobs.backlog = Task { await self.save(record) } }
+            let save = recordWriter()
+            async let isSaved = save(canWait ? 1 : .max)
+            if await !isSaved { jobs.backlog = Task { _ = await save(.max) } }
           case .removeFiles:
             let files = record.task.filesID
             await persistently("task.remove-files-failed") { try await self.around.runtime.removeFiles(of: files) }
@@ -114,7 +115,7 @@ package final class TaskSupervisor: Sendable {
             await end(jobs.backlog)
             await forget()
             break events
-          default: begin(action, of: machine, &jobs, in: &group)
+          default: begin(action, &jobs, in: &group)
           }
         }
       }
@@ -122,13 +123,28 @@ package final class TaskSupervisor: Sendable {
     }
   }
 
-  /// Begins an action that `run` does not wait for. It must not be inlined: each copy of the container would then take
-  /// room in `run`'s async frame, which lives as long as the task.
   @inline(never)
-  private func begin(
-    _ action: TaskMachine.Action, of machine: TaskMachine, _ jobs: inout Jobs, in group: inout DiscardingTaskGroup
-  ) {
-    let container = machine.container
+  private func handle(_ event: TaskMachine.Event) -> [TaskMachine.Action] {
+    let now = around.now()
+    return machine.withLockedValue { $0.handle(event, now: now) }
+  }
+
+  @inline(never)
+  private func resumeFileAccess(after removal: Task<Void, Never>?) {
+    stopped.resume(with: machine.withLockedValue { $0 }, after: removal)
+  }
+
+  /// Returns a function that writes the record as it is now. `run` calls it in a child task, which frees the write's
+  /// frames when it ends.
+  @inline(never)
+  private func recordWriter() -> @Sendable (_ tries: Int) async -> Bool {
+    { [record = machine.withLockedValue { $0.record }] in await self.save(record, tries: $0) }
+  }
+
+  /// Begins an action that `run` does not wait for.
+  @inline(never)
+  private func begin(_ action: TaskMachine.Action, _ jobs: inout Jobs, in group: inout DiscardingTaskGroup) {
+    let container = machine.withLockedValue { $0.container }
     switch action {
     case .save, .removeFiles, .forget: break
     case .report(let status): around.report(TaskStatusUpdate(taskID: id, status: status))
@@ -175,8 +191,7 @@ package final class TaskSupervisor: Sendable {
     }
   }
 
-  @discardableResult
-  private func save(_ record: TaskRecord, tries: Int = .max) async -> Bool {
+  private func save(_ record: TaskRecord, tries: Int) async -> Bool {
     guard await persistently("journal.write-failed", tries: tries, { try await self.around.journal.save(record) })
     else { return false }
     around.logger.trace(

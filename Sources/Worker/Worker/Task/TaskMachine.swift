@@ -16,7 +16,7 @@ package struct TaskMachine: Sendable {
     /// The first event. After a restart of the worker it carries the state of the current attempt's container, if any.
     case begin(RuntimeContainer.State?)
     /// The manager has sent the task again, changed or not.
-    case assigned(ClusterTask)
+    indirect case assigned(ClusterTask)
     /// The manager does not know the task any more.
     case forgotten
     case progress(String)
@@ -47,7 +47,7 @@ package struct TaskMachine: Sendable {
   package enum Action: Sendable, Equatable {
     /// Write the record to the journal before anything that follows.
     case save
-    case report(TaskStatus)
+    indirect case report(TaskStatus)
     case create
     case cancelCreate
     case start(isPublished: Bool)
