@@ -58,12 +58,13 @@ package final class AuditedCall: TransactionReviewer {
     if current.hasEnded { return }
     try deployer?.review(transaction)
     try disks?.review(transaction)
-    for case .operation(nil, let new?) in transaction.changes { state.withLockedValue { $0.operations.append(new.id) } }
+    let changes = transaction.changes
+    for case .operation(nil, let new?) in changes { state.withLockedValue { $0.operations.append(new.id) } }
     guard recordsChanges, !current.isRecorded else { return }
     var record = current.record
-    record.isAccepted = transaction.changes.contains(where: \.beginsWork)
+    record.isAccepted = changes.contains(where: \.beginsWork)
     // The request does not contain the name of a new context or certificate, so take it from the transaction.
-    if record.object.isEmpty { record.object = Self.createdObjects(in: transaction) }
+    if record.object.isEmpty { record.object = Self.createdObjects(in: changes) }
     if transaction.view.supports(.verification), transaction.view.auditRecords[record.id] == nil {
       try transaction.put(record)
     }
@@ -159,8 +160,8 @@ package final class AuditedCall: TransactionReviewer {
     return copy
   }
 
-  private static func createdObjects(in transaction: StoreTransaction) -> String {
-    let names: [String] = transaction.changes.compactMap { change in
+  private static func createdObjects(in changes: [StoreChange]) -> String {
+    let names: [String] = changes.compactMap { change in
       switch change {
       case .context(nil, let new?): "\(new.role) \(new.name)"
       case .certificate(_, let new?): new.name

@@ -29,13 +29,14 @@ struct AccessInterceptor: ServerInterceptor {
   let refresh: @Sendable () async throws -> Void
   private let throttle = NIOLockedValueBox(JoinThrottle())
   private let recordedContexts = NIOLockedValueBox<[String: ContinuousClock.Instant]>([:])
+  private let socketUsers = SocketPeer.Users()
   private static let invalidContextInterval = Duration.seconds(600)
 
   func intercept<Input: Sendable, Output: Sendable>(
     request: StreamingServerRequest<Input>, context: ServerContext,
     next: @Sendable (StreamingServerRequest<Input>, ServerContext) async throws -> StreamingServerResponse<Output>
   ) async throws -> StreamingServerResponse<Output> {
-    let source = Self.source(context)
+    let source = if case .network = origin { Self.source(context) } else { "" }
     func serve(_ peer: VerifiedCertificate?, at gate: ConnectionGate?) async throws -> StreamingServerResponse<Output> {
       var call: AuthorizedCall
       do {
@@ -134,7 +135,10 @@ struct AccessInterceptor: ServerInterceptor {
   private func identify(_ call: inout AuthorizedCall, _ metadata: Metadata) async throws {
     switch call.caller {
     case .stranger: call.name = { [source = call.source] in source }
-    case .local: call.name = { [node, peer = SocketPeer(metadata)] in "\(peer?.user ?? "unknown")@\(node)" }
+    case .local:
+      call.name = { [node, socketUsers, uptime, peer = SocketPeer(metadata)] in
+        "\(peer.map { socketUsers.name(of: $0, now: uptime()) } ?? "unknown")@\(node)"
+      }
     case .peer(let peer):
       call.name = { peer.identity.auditName }
       if peer.identity.role.isNode { return }

@@ -1,11 +1,26 @@
 import Foundation
 import GRPCCore
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
 
 /// The process at the other end of the unix socket, as the kernel names it (`SO_PEERCRED` in unix(7)).
-struct SocketPeer: Sendable {
+struct SocketPeer: Sendable, Equatable {
+  /// Spares a program that makes many calls the lookup of its user for each one.
+  struct Users: Sendable {
+    /// Short, because another process may get the same pid later.
+    private static let lifetime = Duration.seconds(1)
+    private let last = NIOLockedValueBox<(peer: SocketPeer, name: String, at: ContinuousClock.Instant)?>(nil)
+
+    func name(of peer: SocketPeer, now: ContinuousClock.Instant) -> String {
+      if let last = last.withLockedValue({ $0 }), last.peer == peer, now - last.at < Self.lifetime { return last.name }
+      let name = peer.user
+      last.withLockedValue { $0 = (peer, name, now) }
+      return name
+    }
+  }
+
   private static let header = "warren-socket-peer"
 
   private let pid: Int32
@@ -55,7 +70,7 @@ struct SocketPeer: Sendable {
 
   /// The peer's user name. For root, this is the user who ran sudo. Root can forge that name, as it can forge anything
   /// on this machine.
-  var user: String {
+  private var user: String {
     if uid == 0, pid > 0, let environment = FileManager.default.contents(atPath: "/proc/\(pid)/environ") {
       let prefix = Array("SUDO_USER=".utf8)
       if let variable = [UInt8](environment).split(separator: 0).first(where: { $0.starts(with: prefix) }) {
