@@ -138,7 +138,7 @@ package final class ClusterStore: Sendable {
     transaction.caller = reviewer?.caller ?? ""
     let outcome = Swift.Result {
       let result = try body(&transaction)
-      if let reviewer, !transaction.command(at: .epoch).changes.isEmpty { try reviewer.review(&transaction) }
+      if let reviewer, transaction.hasChanges { try reviewer.review(&transaction) }
       return result
     }
     return (outcome, transaction.command(at: now()), transaction.base.index)

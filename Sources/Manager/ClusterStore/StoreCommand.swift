@@ -13,6 +13,15 @@ package struct StoreCommand: Sendable {
 }
 
 extension StoreTransaction {
+  var hasChanges: Bool {
+    touched.contains { key in
+      switch key.kind.objectType.change(of: key.id, from: base, to: view) {
+      case .put, .remove: true
+      case .check, nil: false
+      }
+    }
+  }
+
   /// Returns the command to propose. It is empty if nothing changed, since version checks alone need no log entry.
   func command(at now: Timestamp) -> StoreCommand {
     var command = StoreCommand(proposedAt: now)

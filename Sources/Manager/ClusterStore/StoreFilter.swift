@@ -4,7 +4,8 @@
 package struct StoreFilter: Sendable {
   let matches: @Sendable (StoreChange) -> Bool
 
-  /// - Parameter test: runs under the store's lock, so it must not read the store.
+  /// - Parameter test: runs under the store's lock, so it must not read the store. Pass a closure: a key path is
+  ///   interpreted at run time, for every change.
   package static func matching(_ test: @escaping @Sendable (StoreChange) -> Bool) -> Self { Self(matches: test) }
 }
 

@@ -28,9 +28,9 @@ package struct DataUpkeep: Sendable {
     let adoption = LeaderLoop("adopt-data", in: loops)
     let disposal = LeaderLoop("dispose-of-data", in: loops)
     await withDiscardingTaskGroup { group in
-      group.addTask { await adoption.run(wakingOn: .matching(\.changesFeatureLevel), adopt) }
-      group.addTask { await verification.run(wakingOn: .matching(\.changesReadyNodes), verify) }
-      group.addTask { await disposal.run(wakingOn: .matching(\.asksForDisposal), dispose) }
+      group.addTask { await adoption.run(wakingOn: .matching { $0.changesFeatureLevel }, adopt) }
+      group.addTask { await verification.run(wakingOn: .matching { $0.changesReadyNodes }, verify) }
+      group.addTask { await disposal.run(wakingOn: .matching { $0.asksForDisposal }, dispose) }
     }
   }
 

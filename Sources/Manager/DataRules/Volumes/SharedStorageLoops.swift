@@ -25,7 +25,7 @@ package struct SharedStorageLoops: Sendable {
 
   package func run() async {
     await withDiscardingTaskGroup { group in
-      group.addTask { await LeaderLoop("move-writers", in: loops).run(wakingOn: .matching(\.mayMoveWriters), move) }
+      group.addTask { await LeaderLoop("move-writers", in: loops).run(wakingOn: .matching { $0.mayMoveWriters }, move) }
       group.addTask { await watchMounts() }
     }
   }

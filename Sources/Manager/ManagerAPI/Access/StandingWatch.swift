@@ -25,7 +25,7 @@ package struct StandingWatch: Service {
 
   package func run() async throws {
     await cancelWhenGracefulShutdown {
-      await store.follow(.matching(\.isAboutStanding)) { _ in
+      await store.follow(.matching { $0.isAboutStanding }) { _ in
         cutTheGone()
         transport?.cutUntrusted()
         await gate.cutUntrusted()

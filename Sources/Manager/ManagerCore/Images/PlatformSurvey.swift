@@ -21,7 +21,7 @@ package struct PlatformSurvey: Sendable {
   package func run(in loops: LoopContext) async {
     // Only a node change can make the survey necessary, so watch only the nodes until it is needed.
     guard await context.store.until([.node], { _ in isNeeded }) else { return }
-    await LeaderLoop("survey-platforms", in: loops).run(wakingOn: .matching(\.mayChangeImageSupport)) {
+    await LeaderLoop("survey-platforms", in: loops).run(wakingOn: .matching { $0.mayChangeImageSupport }) {
       guard isNeeded else { return .done }
       for node in context.store.view.nodes where node.isWorker {
         while context.isReconnecting(node.id) { try await context.pause() }

@@ -16,7 +16,7 @@ package struct CredentialSealing {
 
   /// Runs until cancelled.
   package func run() async {
-    await LeaderLoop("seal-credentials", in: loops).run(wakingOn: .matching(\.mayNeedSealing)) {
+    await LeaderLoop("seal-credentials", in: loops).run(wakingOn: .matching { $0.mayNeedSealing }) {
       try await sealAll()
       return .done
     }

@@ -48,7 +48,7 @@ package struct BackupLoops: Sendable {
   }
 
   private func align() async {
-    await LeaderLoop("plan-backups", in: loops).run(wakingOn: .matching(\.affectsBackups)) {
+    await LeaderLoop("plan-backups", in: loops).run(wakingOn: .matching { $0.affectsBackups }) {
       try await store.update(in: loops.term) { try BackupRecords.alignBackups(in: &$0) }
       return .done
     }

@@ -37,7 +37,7 @@ package struct StandbyLoops: Sendable {
   /// Repeats `work` while the cluster has standbys. Failures are retried at the normal interval, because a backoff
   /// would leave the reported ages of the copies out of date.
   private func repeating(_ name: String, _ work: () async throws -> Void) async {
-    await LeaderLoop(name, in: loops, retryDelay: Self.interval).run(wakingOn: .matching(\.asksForStandby)) {
+    await LeaderLoop(name, in: loops, retryDelay: Self.interval).run(wakingOn: .matching { $0.asksForStandby }) {
       guard store.view.usesStandbys else { return .done }
       try await work()
       return .tick(every: Self.interval)

@@ -68,7 +68,7 @@ package actor ControlLoops: Service {
 
   private func followStore(_ signal: AsyncStream<Void>.Continuation) async {
     while !Task.isCancelled {
-      let (view, changes) = context.store.watch(.matching(\.concernsControlLoops))
+      let (view, changes) = context.store.watch(.matching { $0.concernsControlLoops })
       agenda.begin(with: view.nodes, view.services)
       _ = consume view
       signal.yield()

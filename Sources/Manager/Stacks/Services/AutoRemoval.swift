@@ -12,7 +12,7 @@ package enum AutoRemoval {
 
   package static func run(in loops: LoopContext) async {
     var due: Set<ServiceID> = []
-    await LeaderLoop("remove-exited", in: loops).run(wakingOn: .matching(\.mayEndDockerContainer)) {
+    await LeaderLoop("remove-exited", in: loops).run(wakingOn: .matching { $0.mayEndDockerContainer }) {
       for id in due {
         try await loops.store.update(in: loops.term) { try removeIfExited(id, now: loops.store.now(), in: &$0) }
       }

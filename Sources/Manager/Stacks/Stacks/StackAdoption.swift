@@ -7,7 +7,7 @@ package import ManagerCore
 /// It also forgets the services that have been down for `DownService.period`.
 package enum StackAdoption {
   package static func run(in loops: LoopContext) async {
-    await LeaderLoop("sync-stacks", in: loops).run(wakingOn: .matching(\.concernsStacks)) {
+    await LeaderLoop("sync-stacks", in: loops).run(wakingOn: .matching { $0.concernsStacks }) {
       try await syncAll(in: loops)
     }
   }

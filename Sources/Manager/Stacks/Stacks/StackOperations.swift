@@ -50,7 +50,7 @@ package enum StackOperations {
     let cleanup = StackCleanup(id: id, isConnected: context.nodes.isConnected, now: context.store.now)
     while true {
       try Task.checkCancellation()
-      let changes = context.store.watch(.matching(\.mayFreeResources)).changes
+      let changes = context.store.watch(.matching { $0.mayFreeResources }).changes
       defer { changes.finish() }
       switch try await context.update({ try cleanup.advance(in: &$0) }) {
       case .advanced: break
