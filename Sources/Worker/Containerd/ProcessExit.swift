@@ -4,8 +4,8 @@ import NIOConcurrencyHelpers
 
 /// Waits for the exits of processes that are not our children, through pidfd_open(2). One thread polls all of them.
 ///
-/// A dispatch source cannot do that. Since Linux 6.9 the descriptor of a reaped process reports a hang-up, and libdispatch
-/// can crash if a source that has hung up is cancelled (swift-corelibs-libdispatch 949).
+/// A dispatch source cannot do that. Since Linux 6.9 the descriptor of a reaped process reports a hang-up, and
+/// libdispatch can crash if a source that has hung up is cancelled (swift-corelibs-libdispatch 949).
 final class ProcessExit: Sendable {
   private struct Waiter {
     let process: Int32
@@ -17,14 +17,12 @@ final class ProcessExit: Sendable {
   /// A byte written here makes the thread read `waiters` again.
   private let wakeUp: Int32
 
-  /// - Parameter isExpected: whether `pid` names the right process. It is asked when the pid can no longer be reused
-  ///   unnoticed.
-  /// - Returns: false, at once, if the process is gone or is another one, or if the kernel is older than 5.3.
-  static func wait(for pid: Int32, if isExpected: () -> Bool = { true }) async throws -> Bool {
+  /// - Returns: false, at once, if the process is gone, or if the kernel is older than 5.3.
+  static func wait(for pid: Int32) async throws -> Bool {
     let process = clinux_open_process(pid)
     guard process >= 0 else { return false }
     defer { close(process) }
-    guard isExpected(), let shared else { return false }
+    guard let shared else { return false }
     let (exits, exit) = AsyncStream<Never>.makeStream()
     let id = UUID()
     shared.waiters.withLockedValue { $0[id] = Waiter(process: process, exit: exit) }

@@ -3,22 +3,10 @@ import Logging
 import SwiftProtobuf
 
 extension Containers {
-  /// Like `wait`, for a container that may run for long. A pending call to containerd holds about 40 KiB, so this makes
-  /// the call only when the kernel has reported the exit.
-  package func waitLong(_ id: String) async throws -> ExitStatus {
-    // A child task frees the call's frames when it ends.
-    async let found = try? process(id)?.pid
-    if let pid = await found.map(Int32.init(clamping:)), pid > 0 {
-      _ = try await ProcessExit.wait(for: pid) {
-        kernelText("/proc/\(pid)/cgroup").contains("/\(client.namespace)/\(id)")
-      }
-    }
-    return try await wait(id)
-  }
-
   /// Waits until the container's first process has ended, even if containerd restarts meanwhile.
   ///
   /// Call this before `start`, so that an early exit is not missed. Returns at once if the process has already ended.
+  /// Only a call that is pending when containerd dies turns to the shim; a later one waits for containerd.
   /// - Throws: `WarrenError(.notFound)` if the container does not exist, or if its shim died and the exit code is lost.
   package func wait(_ id: String) async throws -> ExitStatus {
     var backoff = ExponentialBackoff(.milliseconds(50)...(.seconds(1)))

@@ -161,7 +161,7 @@ package struct ContainerdRuntime: ContainerRuntime {
       try await containerStore.keepLogDriver(of: id) { configuration.warnings.add($0, to: task) }
     }
     defer { keeper.cancel() }
-    let exit = try await containerStore.waitLong(container.id)
+    let exit = try await containerStore.wait(container.id)
     await attachments.waitForDelivery(of: container.id)
     return exit
   }

@@ -80,6 +80,16 @@ starts h1 start
 check "also if neither the daemon nor containerd ran" eventually 60 has_new_process "$pid"
 check "and leaves no log driver behind" eventually 20 count_is "$drivers" 3
 
+echo "  -- containerd cannot return"
+pid=$(pid_of web)
+on h1 mount --bind /bin/false "$(command -v containerd)"
+kill_all '^[^ ]*containerd --config'
+sleep 2
+on h1 kill -KILL "$pid"
+check "a container's exit is seen meanwhile" eventually 20 replicas_are h1 shop_web 0/1
+on h1 umount "$(command -v containerd)"
+check "and it is replaced afterwards" eventually 90 has_new_process "$pid"
+
 echo "  -- helpers that cannot start"
 chmod -x "$program"
 kill_all "$drivers|warren names$|warren relay "
