@@ -5,6 +5,17 @@ import WarrenProto
 
 /// A node's forecast as `node losses` and `node drain --dry-run` print it.
 enum LossText {
+  /// With more nodes than this, the one that matters can scroll off the screen, so a last line names it.
+  private static let mostWithoutSummary = 9
+
+  static func render(_ losses: [Warren_V1_NodeLoss], inFull: Bool) -> String {
+    let text = losses.map { render($0, event: "is lost", inFull: inFull) }.joined()
+    guard losses.count > mostWithoutSummary else { return text }
+    let needed = losses.filter(\.stopsApplication).map(\.nodeID)
+    let summary = needed.isEmpty ? "If any one node is lost: nothing stops" : "Not to be lost: \(needed.abridgedList)"
+    return text + summary + "\n"
+  }
+
   /// - Parameters:
   ///   - event: what happens to the node, such as `is lost`.
   ///   - inFull: whether to list what the event does not touch, instead of counting it.

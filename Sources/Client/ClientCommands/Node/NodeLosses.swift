@@ -25,7 +25,7 @@ struct NodeLosses: AsyncParsableCommand {
       }
       return losses
     }
-    let text = losses.map { LossText.render($0, event: "is lost", inFull: id != nil) }.joined()
+    let text = LossText.render(losses, inFull: id != nil)
     try format.print(losses, ids: losses.filter(\.stopsApplication).map(\.nodeID), text: text)
     if losses.contains(where: \.stopsApplication) { throw ExitCode.failure }
   }
