@@ -61,7 +61,7 @@ enum StatusText {
       guard incident.nodeID.isEmpty else {
         let length = DurationText.format(Duration(wire: incident.length))
         return "node \(incident.nodeID) went down without a shutdown"
-          + (incident.count == 1 ? "" : " \(incident.count) times") + " and was away for \(length)"
+          + (incident.count == 1 ? "" : " \(incident.count) times") + " and was away for about \(length)"
       }
       let what = incident.action == "memory-kill" ? "had a process killed for memory" : incident.action
       let subject = incident.work.isEmpty ? incident.service : "the \(incident.work)"

@@ -35,7 +35,7 @@ extension Warren_V1_StandbyStatus {
   /// The standby's problem, or nil if it has none.
   var note: String? {
     if !reason.isEmpty { return "standby \(state): \(reason)" }
-    if !failoverObstacle.isEmpty { return "could not fail over: \(failoverObstacle)" }
+    if !failoverObstacle.isEmpty { return "would not fail over: \(failoverObstacle)" }
     return walProblem.isEmpty ? nil : "the log does not stream: \(walProblem)"
   }
 

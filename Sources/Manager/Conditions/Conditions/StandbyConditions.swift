@@ -99,7 +99,7 @@ enum StandbyConditions {
     guard let obstacle = status.failoverObstacle, status.state != .promoting else { return nil }
     var condition = Condition(
       "standby-unusable", .warning, ConditionSubject("volume", name), since: inputs.now,
-      summary: "volume \(name) could not fail over\(status.wantsAuto ? " automatically" : ""): \(obstacle)",
+      summary: "volume \(name) would not fail over\(status.wantsAuto ? " automatically" : ""): \(obstacle)",
       nextStep: "warren volume inspect \(name)")
     condition.detail = status.report?.imageProblem ?? ""
     return condition

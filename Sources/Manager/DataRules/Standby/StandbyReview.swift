@@ -92,7 +92,7 @@ enum StandbyReview {
     {
       throw WarrenError(
         .failedPrecondition,
-        "\(placement.title) could not fail over automatically, so nothing was changed; \(obstacle), "
+        "\(placement.title) would not fail over automatically, so nothing was changed; \(obstacle), "
           + "or set its failover to manual")
     }
     if policy != old.upcomingPolicy, placement.records.needNoCopy {

@@ -46,7 +46,7 @@ package enum NodeRegistration {
     var node = stored
     node.state = .down
     node.downAt = stored.isExpectedBack ? stored.downAt : now
-    let silence = stored.orderedRestart == nil ? "for \(grace.components.seconds) s" : "since it was to restart"
+    let silence = stored.orderedRestart == nil ? "for \(grace.components.seconds) s or more" : "since it was to restart"
     node.message = stored.isRebooting ? "it has shut down" : "its worker has not been heard from \(silence)"
     return node
   }

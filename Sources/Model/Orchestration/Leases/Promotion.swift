@@ -41,7 +41,7 @@ package enum Promotion {
     case primaryIsUp = "its node is not down"
     case standbyIsAway = "no standby's node is connected"
     case noReplica = "the standby has no copy yet"
-    case notFenced = "its node went down before it confirmed its fence for this standby"
+    case notFenced = "its node has not confirmed its fence for this standby"
     case tooOld = "the standby is older than --max-loss"
     case primaryMayReturn = "its node is given time to return"
 

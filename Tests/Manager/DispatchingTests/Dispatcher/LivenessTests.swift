@@ -132,7 +132,7 @@ import Testing
       #expect(Self.state(fixture) == .ready)
       fixture.clock.advance(by: .seconds(1))
       try await fixture.eventually { $0.node("n1")?.state == .down }
-      #expect(fixture.store.view.node("n1")?.message == "its worker has not been heard from for 10 s")
+      #expect(fixture.store.view.node("n1")?.message == "its worker has not been heard from for 10 s or more")
       var worker = try await FakeWorker("n1", fixture.dispatcher)
       _ = try await worker.next()
       #expect(Self.state(fixture) == .ready)

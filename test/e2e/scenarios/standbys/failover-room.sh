@@ -48,7 +48,7 @@ check "a third web server" api service scale web=3
 require "fills the standby's node" eventually 60 is_spread web "h2 h2 h3"
 check "the forecast says that the database would stop" eventually 30 loss_is h3 "stops room"
 check "status says so too" eventually 60 \
-  status_holds 'any(.conditions[]?; .summary | test("could not fail over.*db would not start on node h2"))'
+  status_holds 'any(.conditions[]?; .summary | test("would not fail over.*db would not start on node h2"))'
 unplug h3
 check "after the power cut it gives the reason" eventually 90 has_condition not-failed-over 'would not start on node h2'
 warns_of_room() {
