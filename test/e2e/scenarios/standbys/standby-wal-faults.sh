@@ -44,7 +44,9 @@ check "its stream ends" eventually 60 has_no_tools "$(volume shop_data .standbyS
 sleep 8
 check "a stopped database is no problem" eventually 90 standby_is shop_data '.state == "ok" and .walProblem == null'
 api service start shop_db >/dev/null
-require "a new stream follows its start" streams
+# The old log has a lag too, until a copy for the new one is complete.
+require "a new stream follows its start" eventually 120 standby_is shop_data \
+  '.autoReady and (.walLag | rtrimstr("s") | tonumber) < 5'
 
 # damage_log FILTER FROM-KIB KIB: overwrites a part of the standby's log. The filter picks one complete segment.
 damage_log() {
