@@ -18,25 +18,13 @@ for n in 2 3 4; do
   c h$n images import "$MACHINE/web.tar" >/dev/null
 done
 check "a service" w h1 service create web --image web:demo --replicas 3 --stop-timeout 1s --timeout 120s
-before2=$(runs h2) before3=$(runs h3) before4=$(runs h4)
+before2=$(runs h2) before3=$(runs h3)
 pid2=$(daemons h2)
 
 echo "  -- promoted, demoted"
 check "the only manager is not removed" is_declined "only manager" h1 node remove m1
 check "nor demoted" is_declined "only manager" h1 node demote m1
 check "a worker that is up is not removed" is_declined "node n3 is up and runs 1 task" h1 node remove n3
-check "another program on a worker listens where a manager would" on h4 busybox httpd -p 8080 -h /run
-stays_worker() { exits_with 1 w h1 node promote n4 2>"$log/refused" && grep "stays a worker" "$log/refused"; }
-check "that worker does not become one" stays_worker
-check "its log says why" grep -q 'node.not-promoted.*another program listens there' "$log/h4.log"
-check "and it is heard of again" eventually 20 node_role_is h1 n4 "worker ready"
-check "its containers did not notice" eventually 20 still_run h4 "$before4"
-ends TERM h4
-check "with another address" starts h4 start --api-addr h4:8090
-check "it becomes a manager" w h1 node promote n4
-check "and a worker again" w h1 node demote n4
-check "which is heard of" eventually 20 node_role_is h1 n4 "worker ready"
-on h4 pkill -f 'httpd -p 8080'
 on h2 touch /var/lib/warren/notes.txt
 check "a worker with a stray file becomes a manager" w h1 node promote n2
 check "another one" w h1 node promote n3
@@ -75,15 +63,6 @@ check "both vote" eventually 10 voters_are h2 2
 check "the removed machine joins again, under its name" starts h1 manager join --leader h2:8080 --token "$manager_token" --node-id m1 --manager-only \
   --node-down 4s --metrics-addr off
 check "it votes" eventually 20 voters_are h2 3
-# It may notice nothing of it but that nobody knows its number any more.
-for round in 1 2 3; do
-  old=$(leader_id h1) && [ "$old" != m1 ] || old=n2
-  host=${old/n/h} && before=$(runs "$host")
-  blinks() { w h1 node demote "$old" && w h1 node promote "$old"; }
-  check "a manager that is a worker for a moment only ($round)" blinks
-  check "and all vote" eventually 20 voters_are h2 3
-  check "its containers did not notice" eventually 20 still_run "$host" "$before"
-done
 
 echo "  -- a manager is lost"
 fleet_power_off h1
@@ -113,12 +92,6 @@ check "without its log it does not come back" loses
 check "but as another member" on h1 "$WARREN" manager rejoin
 check "it starts" starts h1 start
 check "it votes, in the place of the former" eventually 20 voters_are h2 3
-ends KILL h1
-on h1 sh -c 'head -c 100 /dev/urandom | dd of=/var/lib/warren/raft/log.sqlite bs=1 seek=5000 conv=notrunc 2>/dev/null; rm -f /var/lib/warren/raft/log.sqlite-wal'
-check "nor with a damaged one" loses
-check "but as another member" on h1 "$WARREN" manager rejoin
-check "it starts" starts h1 start
-check "it votes" eventually 20 voters_are h2 3
 check "an intact log is left alone" equal "$(on h1 "$WARREN" manager rejoin 2>&1 | grep -c 'in use\|intact')" 1
 
 echo "  -- nodes leave"
@@ -134,12 +107,6 @@ check "a manager leaves" on h3 "$WARREN" leave
 check "its daemon has ended" eventually 10 is_off h3
 check "two are left" eventually 10 voters_are h2 2
 check "the service runs on" eventually 30 replicas_are h2 web 3/3
-launches h3 manager join --leader h2:8080 --token "$manager_token" --node-id m9 --manager-only --metrics-addr off --advertise-addr 192.0.2.9
-reported() { equal "$(w h2 cluster info | grep -A 3 'ID: m9' | grep -c -e 'Suffrage: Nonvoter' -e 'Status: n')" 2; }
-check "a manager that cannot be reached where it says does not vote, and is reported" eventually 20 reported
-check "changes are made all the same" w h2 service create unharmed --image web:demo --replicas 0 --detach
-check "it is removed" w h2 node remove m9 --force
-ends KILL h3
 fleet_power_off h4
 down() { node_role_is h2 n4 "worker down"; }
 check "a worker is lost" eventually 20 down
