@@ -20,7 +20,7 @@ YAML
 require "the stack runs" api compose -f "$MACHINE/compose.yaml" up -d
 
 pids() { on h1 pgrep -f "$1"; }
-kill_all() { for pid in $(pids "$1"); do on h1 kill -KILL "$pid"; done; }
+kill_all() { local pid && for pid in $(pids "$1"); do on h1 kill -KILL "$pid"; done; }
 count_is() { equal "$(pids "$1" | wc -l)" "$2"; }
 pid_of() { running "shop_$1" '.[0].status.pid'; }
 # writes SERVICE DESCRIPTOR TEXT: as the container's first process does.
@@ -89,6 +89,7 @@ on h1 kill -KILL "$pid"
 check "a container's exit is seen meanwhile" eventually 20 replicas_are h1 shop_web 0/1
 on h1 umount "$(command -v containerd)"
 check "and it is replaced afterwards" eventually 90 has_new_process "$pid"
+check "with its port" eventually 20 on h1 curl -fsS -m 2 'http://[::1]:8088/'
 
 echo "  -- helpers that cannot start"
 chmod -x "$program"
