@@ -65,7 +65,9 @@ package actor NodeFirewall {
   /// Enables the IPv6 relay. `program` is the path of Warren's binary, which also runs as the relay.
   package func relayIPv6(with program: String) { relay = RelaySupervisor(configuration, program: program) }
 
-  package var isRelayDown: Bool { relay?.isDown == true }
+  /// Whether the relay was down before the last attempt to start it. A look at another time could meet such an
+  /// attempt, which holds the relay's lock even if it fails.
+  package private(set) var isRelayDown = false
 
   /// The services that have a host-network task. Their ports are neither reserved nor relayed, because that task binds
   /// its own ports, and may need the ones that the service's previous task published.
@@ -85,6 +87,7 @@ package actor NodeFirewall {
       (local.sorted { !$0.sendsHeader && $1.sendsHeader } + meshed).distinct { "\($0.address) \($0.port) \($0.isUDP)" })
     lastRelayUpdate = Task { [previous = lastRelayUpdate, logger, isRemoved] in
       await previous?.value
+      isRelayDown = relay.isDown
       do { try await relay.serve(isRemoved ? [] : ports) } catch {
         logger.warning("network.ipv6-not-relayed", metadata: ["error": "\(error)"])
       }
