@@ -76,12 +76,22 @@ import Testing
     try site.deploy("db") { $0.task.container.mounts = [Mount(kind: .volume, source: "data", target: "/data")] }
     try site.cluster.addNode("n2")
     try site.lose("n1")
-    #expect(site.conditions.map(\.summary) == ["node n1 is down; missing replicas: db, web"])
+    #expect(site.conditions.map(\.summary) == ["node n1 is down; services down: db, web"])
     try site.run()
-    #expect(site.conditions.map(\.summary) == ["node n1 is down; missing replicas: db; moved to other nodes: web"])
+    #expect(site.conditions.map(\.summary) == ["node n1 is down; services down: db; moved to other nodes: web"])
     try site.cluster.removeNode("n1")
     try site.cluster.work()
     #expect(site.kinds == ["waiting-for-data"])
+  }
+
+  @Test mutating func aDownNodeSaysWhichServicesHaveNoReplicaLeft() throws {
+    try site.cluster.addNode("n2")
+    try site.deploy("agent") { $0.mode = .global }
+    try site.lose("n1")
+    #expect(site.conditions.map(\.summary) == ["node n1 is down; services down: web; missing replicas: agent"])
+    try site.run()
+    try site.lose("n2")
+    #expect(site.conditions.map(\.summary).contains("node n2 is down; services down: agent, web"))
   }
 
   @Test(arguments: [(29, false), (31, true), (121, false)])

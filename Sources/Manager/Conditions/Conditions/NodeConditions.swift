@@ -9,12 +9,15 @@ enum NodeConditions {
     let view = inputs.view
     let down = view.nodes.filter { ($0.state == .down || $0.isExpectedBack) && !$0.leaving && !$0.isRebooting }
     var stranded: [NodeID: Set<String>] = [:]
+    var unserved: Set<String> = []
     // A service that an outage leaves short has a task on that node, or one that waits for a node.
     let waiting = down.isEmpty ? [] : view.tasks(with: .pending) + down.flatMap { view.tasks(onNode: $0.id) }
     for service in Set(waiting.map(\.serviceID)).compactMap(view.service) {
-      for node in ServiceSlots(service, in: view).downNodes { stranded[node, default: []].insert(service.spec.name) }
+      let slots = ServiceSlots(service, in: view)
+      for node in slots.downNodes { stranded[node, default: []].insert(service.spec.name) }
+      if slots.desired > 0, slots.ready == 0 { unserved.insert(service.spec.name) }
     }
-    return down.compactMap { outage(of: $0, stranded: stranded[$0.id] ?? [], in: view) }
+    return down.compactMap { outage(of: $0, stranded: stranded[$0.id] ?? [], unserved: unserved, in: view) }
       + view.nodes.filter { $0.state == .ready }.flatMap { faults(of: $0, inputs) }
       + view.nodes.compactMap { slowRestart(of: $0, now: inputs.now) }
   }
@@ -30,7 +33,12 @@ enum NodeConditions {
       next: "see 'journalctl -u warren' on \(node.id)" + (isUpgrade ? ", then run 'warren cluster upgrade' again" : ""))
   }
 
-  private static func outage(of node: ClusterNode, stranded: Set<String>, in view: StoreView) -> Condition? {
+  /// - Parameters:
+  ///   - stranded: the services that lack a replica because of this node.
+  ///   - unserved: the services that have no ready replica on any node.
+  private static func outage(of node: ClusterNode, stranded: Set<String>, unserved: Set<String>, in view: StoreView)
+    -> Condition?
+  {
     if node.availability == .drain, stranded.isEmpty { return nil }
     let replaced = view.tasks(onNode: node.id).filter {
       $0.run == nil && $0.desiredState == .shutdown && ($0.retiredAt ?? .epoch) >= node.stateSince
@@ -43,7 +51,10 @@ enum NodeConditions {
     }
     let moved = Set(arrived.map(\.serviceName)).subtracting(stranded)
     var summary = "node \(node.id) is down"
-    if !stranded.isEmpty { summary += "; missing replicas: \(stranded.abridgedList)" }
+    let down = stranded.intersection(unserved)
+    let degraded = stranded.subtracting(unserved)
+    if !down.isEmpty { summary += "; services down: \(down.abridgedList)" }
+    if !degraded.isEmpty { summary += "; missing replicas: \(degraded.abridgedList)" }
     if !moved.isEmpty { summary += "; moved to other nodes: \(moved.abridgedList)" }
     var condition = Condition(
       "node-down", .critical, .node(node.id), since: node.stateSince, summary: summary,

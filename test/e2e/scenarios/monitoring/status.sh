@@ -56,7 +56,7 @@ check "end when they are repaired" eventually 120 shows h1 ""
 echo "  -- lost nodes"
 fleet_power_off h2
 check "a node is one condition" eventually 90 shows h1 "node-down quorum-at-risk"
-check "which lists its services" fails 1 'missing replicas: db, web' w h1 status
+check "which lists its services" fails 1 'services down: db; missing replicas: web' w h1 status
 fleet_power_off h3
 check "status works without a quorum" eventually 60 shows h1 "no-quorum node-down"
 check "so does a watch" eventually 60 grep 'no quorum' "$log/watch"
