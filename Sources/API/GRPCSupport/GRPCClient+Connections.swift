@@ -12,17 +12,13 @@ extension GRPCClient {
   ) async throws -> Result {
     // `runConnections` throws if the client was shut down before this task started. That error is harmless.
     let connections = Task(executorPreference: executor) { _ = try? await self.runConnections() }
-    do {
-      let result = try await body()
-      beginGracefulShutdown()
-      await connections.value
-      return result
-    } catch {
-      beginGracefulShutdown()
-      // Also cancel the task: the client keeps retrying an unresolvable name even during a graceful shutdown.
-      connections.cancel()
-      await connections.value
-      throw error
-    }
+    let outcome: Swift.Result<Result, any Error>
+    do { outcome = .success(try await body()) } catch { outcome = .failure(error) }
+    // This fails the calls that still wait for a connection, but alone it may never end the task. The client keeps
+    // retrying an unresolvable name, and `PickFirstLoadBalancer.handleCloseInput` can lose its last event in a race.
+    beginGracefulShutdown()
+    connections.cancel()
+    await connections.value
+    return try outcome.get()
   }
 }
