@@ -21,7 +21,7 @@ for part in "${parts[@]}"; do
   case $part in
     data)
       need_tests
-      for profile in everyday everything; do
+      for profile in everyday everything shared; do
         step "data-$profile" env WARREN_DATA_PROFILE=$profile WARREN_DATA_SEEDS="$seed-$((seed + 1999))" \
           "$products/warrenPackageTests.xctest" --testing-library swift-testing \
           --filter DataModelTests/randomCommandsBreakNoDataRule
