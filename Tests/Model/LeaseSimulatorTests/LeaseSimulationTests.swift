@@ -17,9 +17,15 @@ import Testing
     #expect(throws: Never.self) { try LeaseSimulation(seed: 6382, bug: nil).run() }
   }
 
+  /// The search begins at a seed that is known to show the bug, and goes on in case the simulation has changed since.
   @Test(arguments: SeededBug.allCases) func theLeaseSimulationDetectsEachInjectedBug(bug: SeededBug) {
+    let known: [SeededBug: UInt64] = [
+      .givesBackWithoutCopy: 17, .startNotStored: 26, .planTakenForDurable: 74, .restartRenewsFence: 18,
+      .grantNotStored: 833, .startsWithoutGrant: 4, .noKernelFence: 7, .standbyNotAsked: 19, .noReadBarrier: 134,
+      .leaseCountedFromAnswer: 19,
+    ]
     #expect(throws: LeaseViolation.self) {
-      for seed in UInt64(1)...2000 { try LeaseSimulation(seed: seed, bug: bug).run() }
+      for seed in known[bug, default: 1]...2000 { try LeaseSimulation(seed: seed, bug: bug).run() }
     }
   }
 }

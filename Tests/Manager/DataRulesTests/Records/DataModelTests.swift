@@ -103,9 +103,9 @@ import Testing
   /// The search begins at a seed that is known to show the bug, and goes on in case the planner has changed since.
   @Test(arguments: SeededDataBug.allCases) func theDataCheckerCatchesEachSeededBug(_ bug: SeededDataBug) throws {
     let known: [SeededDataBug: UInt64] = [
-      .emptySurvey: 8, .dropsPaths: 7, .skipsVerification: 5, .prunesByUsers: 36, .deletesCopies: 11,
-      .keepsOldRecord: 6, .hidesLeftBehind: 3, .hidesVolumeNote: 3, .makesMissingPaths: 74, .makesMissingVolumes: 8,
-      .doesNotWaitForWriters: 7,
+      .emptySurvey: 8, .dropsPaths: 7, .skipsVerification: 5, .prunesByUsers: 37, .deletesCopies: 11,
+      .keepsOldRecord: 6, .hidesLeftBehind: 3, .hidesVolumeNote: 29, .makesMissingPaths: 100, .makesMissingVolumes: 8,
+      .doesNotWaitForWriters: 7, .doesNotWaitForMounts: 52, .movesWritersEarly: 3,
     ]
     let seed = try (known[bug, default: 1]...200).first { seed in
       try DataRun(seed: seed, profile: bug.profile, bug: bug).violation != nil

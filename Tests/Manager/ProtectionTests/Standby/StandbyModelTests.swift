@@ -12,7 +12,7 @@ import Testing
 /// Applies random changes and faults around one standby. After each step, a copy of the store loses the volume's node.
 /// Seeds run one at a time, because two would take both threads of a small machine from the tests that have deadlines.
 @Suite(.serialized) struct StandbyModelTests {
-  /// A seed takes about 20 s in a debug build, so only `make soak` runs more than a few.
+  /// A seed takes about 2 s in a debug build, so only `make soak` runs more than a few.
   private static let lastSeed = ProcessInfo.processInfo.environment["WARREN_STANDBY_SEEDS"].flatMap { UInt64($0) } ?? 6
 
   @Test(arguments: 1...max(lastSeed, 1))
