@@ -75,7 +75,8 @@ extension [UInt8] {
   }
 
   static func random(_ count: Int, using generator: inout some RandomNumberGenerator) -> [UInt8] {
-    (0..<count).map { _ in UInt8.random(in: 0...255, using: &generator) }
+    // Eight bytes at a time, because a debug build is slow to draw a snapshot's worth of them singly.
+    (0...count / 8).map { _ in generator.next() as UInt64 }.withUnsafeBytes { Array($0.prefix(count)) }
   }
 }
 

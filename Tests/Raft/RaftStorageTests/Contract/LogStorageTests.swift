@@ -76,9 +76,11 @@ import Testing
         let stages = model.stages(of: batch)
         try machine.losePower(whileWriting: batch, dice: &dice)
         let found = try LogModel(reading: machine.storage)
-        let stage = stages.first { $0.equals(found, withCommit: false) }
+        // Two stages may differ only in their commit index.
+        let stage = stages.first {
+          $0.equals(found, withCommit: false) && found.hardState.commit <= $0.hardState.commit
+        }
         model = try #require(stage, "\(found) is no stage of \(batch) after \(model)")
-        #expect(found.hardState.commit <= model.hardState.commit)
         model.hardState.commit = found.hardState.commit
       }
       while try machine.storage.removeStaleChunk(keeping: []) {}
