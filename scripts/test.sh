@@ -69,7 +69,8 @@ if wants simulators; then
 fi
 if wants unit; then start_idle data-model scripts/swift-tests.sh unit --filter DataModelTests; fi
 
-if wants integration; then step integration scripts/swift-tests.sh integration; fi
+# The part "containerd" of test-all also kills the worker during a pull and a removal.
+if wants integration; then step integration scripts/swift-tests.sh integration --skip 'AnyStepOfIts(Pull|Removal)'; fi
 if wants unit; then
   step unit-dashboard node --test test/dashboard/modules.test.mjs
   step unit-root scripts/swift-tests.sh root

@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# suite: test-all
 # Machines whose clock is wrong: refused while certificates would not be valid in time, in one line, and as if they had never come.
 override program_on
 use fleet

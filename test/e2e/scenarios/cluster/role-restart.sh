@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
+# suite: test-all
 # A change of role restarts a node's daemon. The node keeps its tasks while that takes longer than --node-down.
 use fleet probes held-restart
 fleet_up h1 h2

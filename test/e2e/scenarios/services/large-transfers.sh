@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2094,SC2154
+# suite: test-all
 # Large logs, dumps and copies arrive whole, on the manager's node and through another one.
 use fleet probes
 API=h1
