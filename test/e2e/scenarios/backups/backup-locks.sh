@@ -1,5 +1,4 @@
 # shellcheck shell=bash disable=SC2016,SC2154
-# suite: test-all
 # Two sites with one host name share a repository. Removing stale locks harms no running backup and no other process.
 use data backup-servers
 repository=$FLEET/repository
