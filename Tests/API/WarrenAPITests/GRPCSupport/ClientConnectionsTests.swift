@@ -13,7 +13,8 @@ struct ClientConnectionsTests {
 
     func connect() async {
       started.continuation.finish()
-      if (try? await Task.sleep(for: .seconds(60))) != nil { gaveUp.continuation.yield() }
+      // Cancellation ends this at once. The limit makes a regression fail instead of hang.
+      if (try? await Task.sleep(for: .seconds(600))) != nil { gaveUp.continuation.yield() }
       gaveUp.continuation.finish()
     }
 
