@@ -38,12 +38,27 @@ build_simulators() {
   for product in raft-sim rollout-sim; do scripts/debug-build.sh --product $product; done
 }
 
+# The tests start jq and Python thousands of times. Debian 12's jq 1.6 takes about ten times as long to start as
+# jq 1.7, and so does a python3 that is a shim of pyenv.
+link_programs() {
+  local jq
+  rm -rf "$linked"
+  mkdir -p "$linked"
+  ln -s /usr/bin/python3 "$linked"
+  command -v micromamba >/dev/null || return 0
+  jq=$(test/e2e/helpers/program.sh jq)
+  ln -s "$jq" "$linked"
+}
+
 begin test
 required dependencies scripts/dependencies.sh build run test lima lint
 
 # The build uses only one core while it resolves packages, so the linters run beside it.
 if wants lima compatibility unit integration e2e; then start build scripts/debug-build.sh --product warren; fi
 if wants lint; then required lint scripts/lint.sh; fi
+linked=$PWD/.build/path
+required programs link_programs
+PATH=$linked:$PATH
 await build
 stop_if_failed
 if wants lima compatibility e2e; then stage_binary; fi

@@ -40,6 +40,8 @@ glances() {
 
 case $name in
   actionlint | docker-compose | rclone) path=bin/$name fetch=(from_conda "$name") ;;
+  # Debian 13's version.
+  jq) path=bin/jq fetch=(from_conda jq=1.7.1) ;;
   ssh) path=bin/ssh fetch=(from_conda openssh) ;;
   traefik2) path=bin/traefik fetch=(from_conda traefik=2) ;;
   # The newest on conda-forge. The tests load it under the name of IngressProxy.defaultImage, a later patch release.
