@@ -5,6 +5,9 @@ use fleet probes servers held-restart
 fleet_up h1 h2 h3 laptop
 for host in h1 h2 h3; do require "$host is a fresh server" server $host; done
 laptop_up
+# The laptop uploads its program six times, and almost half of a debug build is for a debugger.
+strip --remove-section .swift_ast -o "$MACHINE/laptop/warren" "$WARREN"
+WARREN=$MACHINE/laptop/warren
 on h3 hostname h2
 create() { laptop cluster create prod me@h1 root@h2 me@h3 "$@"; }
 
