@@ -28,10 +28,11 @@ view_deploys() {
 view_data() { view_records "$1" | jq 'with_entries(select(.key | test("mail|books|parked")))'; }
 
 # view_usage HOST: the periods of each service and of the node, by their start.
+# The records went through jq 1.6, which prints 120.0 as 120. Later versions do that only after arithmetic.
 view_usage() {
   local rows
   for rows in service node; do warren_on "$1" stats --since 3h --by "$rows" -o json; done |
-    jq -s 'add | INDEX(.name) | map_values(.periods | INDEX(.from))'
+    jq -s 'add | INDEX(.name) | map_values(.periods | INDEX(.from)) | (.. | numbers) += 0'
 }
 
 deploy_with_rows() { publish "$1:1" one && deploy h2 "/srv/$1" && write_rows "$1" first; }
