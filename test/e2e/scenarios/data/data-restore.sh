@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# suite: test-all
 # The state is restored while the node to which data has gone since is off. Each wait is ended as Warren advises.
 use data
 require "a cluster with two workers" data_cluster_up

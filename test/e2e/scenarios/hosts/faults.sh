@@ -67,7 +67,7 @@ settled() {
   equal "$(running_containers | wc -l)" "$want"
 }
 
-rounds=${ROUNDS:-12}
+rounds=${ROUNDS:-4}
 kinds=(warren containerd container power)
 for round in $(seq "$rounds"); do
   kind=${kinds[$(((round - 1) % 4))]}

@@ -3,11 +3,10 @@
 use comparison-host
 machine_boot
 start_surroundings
-# One case of each topic. "make test-all PARTS=compose" runs all of them.
+# One case of each topic that no other scenario of the gate has. "make test-all PARTS=compose" runs all cases.
 cases=(
-  cli-manuals cli-run depends-on dns-names docker-socket env-files health-timings health-wrong hooks limits mounts-bind
-  networks-isolation ordinary-forms override ports-common restart-failure secrets-file signals update-order users
-  volumes-filled
+  cli-manuals cli-run depends-on env-files health-timings hooks limits mounts-bind networks-isolation ordinary-forms
+  override ports-common restart-failure signals users volumes-filled
 )
 cases=("${cases[@]/#/$COMPARISON/cases/}")
 compare_cases warren "${cases[@]/%/.txt}"

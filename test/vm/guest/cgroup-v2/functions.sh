@@ -58,6 +58,6 @@ run_test() {
         --filter 'resourceLimitsAreEnforced|removingAContainerRemovesItsCgroups|ContainerFreezeTests'
       ;;
     # Four rounds of "faults" have each of its faults once, and the power cut last.
-    *) ROUNDS=4 test/e2e/run.sh $warren 1 "$1" ;;
+    *) test/e2e/run.sh $warren 1 "$1" ;;
   esac
 }
