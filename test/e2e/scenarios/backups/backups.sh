@@ -4,6 +4,7 @@ use data backup-servers
 fleet_up h1
 mount_srv h1
 backup_password
+quick_repository "$FLEET/repository"
 require "a cluster" starts h1 cluster init --node-id h1
 require "with an image" load_image h1
 check "backup add says to keep the password" says 'Keep the password' \
@@ -64,3 +65,9 @@ check "and the path" has shop_app /b saved
 check "the stack is taken down" api stack delete shop
 check "and backed up" back_up
 check "a restore of one volume still takes the path along" says /srv/shop/files api backup restore shop_rows --yes
+
+echo "  -- an empty directory, and so keys that restic has made"
+check "backup add makes a repository" \
+  api backup add second "$FLEET/second" --password-file "$FLEET/password" --schedule '0 0 29 2 *'
+check "that takes a backup" api backup run shop_rows --destination second
+check "which restic alone reads" says saved restic_alone "$FLEET/second/volumes" dump latest /data/marker
