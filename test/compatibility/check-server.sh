@@ -1,9 +1,10 @@
 # shellcheck shell=bash disable=SC2154 # run.sh and server.sh set the variables
 # The part of run.sh that opens fixtures/server.
 
-import_server_images() {
+# import_images ARCHIVE: what export_images has written.
+import_images() {
   local name labels
-  unpack server/images "$MACHINE/images" && c h2 images import "$MACHINE/images/images.tar" || return 1
+  unpack "$1" "$MACHINE/images" && c h2 images import "$MACHINE/images/images.tar" || return 1
   while read -r name labels; do
     # shellcheck disable=SC2086 # words
     c h2 images label "$name" ${labels//,/ } || return 1
@@ -22,7 +23,7 @@ restore_first_backup() {
 check_server_state() {
   local view
   require "containerd starts" start_containerd h2
-  require "and gets the recorded images" import_server_images
+  require "and gets the recorded images" import_images server/images
   require "the registry runs" registry_up h2
   require "the node starts" starts h2 start
   check "the containers from Docker run their loaded images" eventually 90 runs_images_from_docker

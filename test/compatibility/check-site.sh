@@ -140,7 +140,7 @@ check_site() {
     check "the damaged destination still fails its check" fails_for_recorded_damage
     check "and its alert was not sent again" alerted backup-damaged spare ''
   fi
-  check "every metric exists, with its type and labels" eventually 20 still_offers site-metrics metric_names h1 9090
+  check_metrics site-metrics h1 9090
   if $checks_all; then check_lost_site; fi
   fleet_down
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # record.sh and run.sh set release and out, and fleet.sh sets log
-# A half-finished download, for the office (office.sh) and for upgrades from 0.7.0 and later. The node has the manifest
+# A half-finished download, for the office (office.sh) and for the rolling upgrade. The node has the manifest
 # and the configuration of an image, and the first bytes of its only layer.
 use registry
 
@@ -30,8 +30,8 @@ with_cut_layer() {
   cp "$MACHINE/whole-layer" "$file" && return "$status"
 }
 
-# has_partial_layer HOST
-has_partial_layer() { c "$1" content active | grep -E "$(large_layer "$1")\s+$((arrived_bytes / 1000))kB"; }
+# has_partial_layer HOST: from 0.8.0 on, the repository follows the digest in the name of a download.
+has_partial_layer() { c "$1" content active | grep -E "$(large_layer "$1")( \S+)?\s+$((arrived_bytes / 1000))kB"; }
 
 # sent_rest_of_layer HOST: the registry has answered a request for a range, with the bytes that were missing.
 sent_rest_of_layer() {

@@ -57,7 +57,8 @@ view_revisions() {
 # A manager describes its machine and its version again at each start.
 view_manager() {
   warren_on "$1" node inspect m1 -o json |
-    jq 'del(.meta.version, .meta.updatedAt) | .description |= del(.architecture, .kernel, .warrenVersion, .bootId)'
+    jq 'del(.meta.version, .meta.updatedAt)
+      | .description |= del(.architecture, .kernel, .warrenVersion, .bootId, .startedAt)'
 }
 view_cluster() { warren_on "$1" cluster info -o json | jq 'del(.commitIndex, .version)'; }
 view_contexts() { warren_on "$1" context list -o json; }

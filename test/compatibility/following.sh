@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # record.sh and run.sh set release and out
-# A followed checkout, for the office (office.sh) and for upgrades from 0.7.0 and later. /srv/apps is a clone of
+# A followed checkout, for the office (office.sh) and for the rolling upgrade. /srv/apps is a clone of
 # /srv/apps.git, to which an author pushes from /srv/author. The checks ask only what a user can see.
 #
 #   news    runs the last commit. It mounts a tracked file and ./data, and has a variable from an ignored .env

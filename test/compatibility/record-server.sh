@@ -77,7 +77,7 @@ create_server_backups() {
 # An OCI archive does not have containerd's labels, in which Warren notes where an image came from.
 export_images() {
   local names
-  mkdir "$MACHINE/images"
+  mkdir -p "$MACHINE/images"
   c h2 images list | awk 'NR > 1 && $1 !~ /web:demo/ { print $1, $NF }' >"$MACHINE/images/labels" &&
     mapfile -t names < <(cut -d ' ' -f 1 "$MACHINE/images/labels") &&
     c h2 images export "$MACHINE/images/images.tar" "${names[@]}"

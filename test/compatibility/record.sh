@@ -39,6 +39,10 @@ source "$COMPATIBILITY/downloads.sh"
 source "$COMPATIBILITY/shared-paths.sh"
 # shellcheck source=test/compatibility/office.sh
 source "$COMPATIBILITY/office.sh"
+# shellcheck source=test/compatibility/depot.sh
+source "$COMPATIBILITY/depot.sh"
+# shellcheck source=test/compatibility/swarm.sh
+source "$COMPATIBILITY/swarm.sh"
 
 out=$MACHINE/recorded
 mkdir -p "$out"/{fixtures,expected,surface}
@@ -103,7 +107,7 @@ fields_of() {
 }
 uses_every_spec_field() {
   lacks_nothing <(fields_of warren.v1.ServiceSpec) \
-    <(jq -r '.[].spec | paths | last' "$out"/expected/{services,site/specs,server/specs}.json)
+    <(jq -r '.[].spec | paths | last' "$out"/expected/{services,{site,server,depot}/specs}.json)
 }
 has_snapshot_and_entries() {
   cp -r "$(data_directory h1)/raft" "$MACHINE/raft"
@@ -210,6 +214,8 @@ record_site
 record_server
 record_restored
 record_office
+record_depot
+record_swarm
 require "every field of the spec is in use" uses_every_spec_field
 
 rm -rf "$release"/{fixtures,expected,surface}

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# run.sh BINARY [VERSION]: checks that BINARY opens what each release wrote and offers what each release offered.
-# Without a VERSION it checks the surface of each release and opens its manager, but runs only some of the clusters.
+# run.sh BINARY [VERSION]: checks that BINARY opens what each release wrote, and offers what the newest one offered.
+# Without a VERSION it opens the manager of each release, but runs only some of the clusters.
 # Uses only the files in releases/. Needs root.
 set -euo pipefail
 COMPATIBILITY=$(cd "$(dirname "$0")" && pwd)
@@ -39,6 +39,15 @@ source "$COMPATIBILITY/downloads.sh"
 source "$COMPATIBILITY/shared-paths.sh"
 # shellcheck source=test/compatibility/office.sh
 source "$COMPATIBILITY/office.sh"
+# shellcheck source=test/compatibility/depot.sh
+source "$COMPATIBILITY/depot.sh"
+# shellcheck source=test/compatibility/swarm.sh
+source "$COMPATIBILITY/swarm.sh"
+# shellcheck source=test/compatibility/stopped-site.sh
+source "$COMPATIBILITY/stopped-site.sh"
+
+# Only the newest release has a recorded surface.
+has_surface() { [ -d "$release/surface" ]; }
 
 # still_offers NAME COMMAND...: it prints each line of surface/NAME.txt, except those in removed.txt.
 still_offers() {
@@ -121,16 +130,16 @@ has_all_but() {
     warren_on h1 "$2" list
 }
 
-# surface_of KIND SOURCE: it is compared with every release, but listed only once.
-surface_of() {
-  local file=$MACHINE/$1.txt
-  [ -s "$file" ] || "$COMPATIBILITY/surface.py" "$@" >"$file" || return 1
-  cat "$file"
+check_surface() {
+  local list=$COMPATIBILITY/surface.py
+  check "every command, alias and flag exists" still_offers commands "$list" commands "$WARREN"
+  check "every RPC, message, field and enum value exists" still_offers api "$list" api "$ROOT/api/proto"
 }
 
-check_surface() {
-  check "every command, alias and flag exists" still_offers commands surface_of commands "$WARREN"
-  check "every RPC, message, field and enum value exists" still_offers api surface_of api "$ROOT/api/proto"
+# check_metrics SURFACE HOST PORT
+check_metrics() {
+  has_surface || return 0
+  check "every metric of $2 exists, with its type and labels" eventually 20 still_offers "$1" metric_names "$2" "$3"
 }
 
 check_offline_worker() {
@@ -224,9 +233,35 @@ view_redeployed_files() {
 }
 
 check_first_deploy_of_0_2_0() {
+  check "a stack that was only a label has one deploy" holds 'length == 1' warren_on h1 stack history shop
   check "the first deploy gives the servers Compose's life cycle and live paths, and leaves the job alone" \
     updates_only 'shop_db shop_web' h2 /srv/shop --context shop
   check "also in the other stack" updates_only notes_app h1 "$MACHINE/checkout/notes"
+}
+
+# shop_web_has VARIABLE PASSWORD
+shop_web_has() {
+  # shellcheck disable=SC2016 # the container's shell expands it
+  equal "$(m1 service exec shop_web -- sh -c 'echo "${RELEASE:-unset} $(cat /run/secrets/password)"' </dev/null)" "$*"
+}
+
+# A stack of 0.2.0 has no history, so its first deploy is made from its stored objects.
+check_adopted_deploy() {
+  local changed=$MACHINE/changed/shop
+  copy_projects "${changed%/*}"
+  echo changed >"$changed/password"
+  sed -i 's/^  web:$/&\n    environment: {RELEASE: next}/' "$changed/compose.yaml"
+  check "a deploy changes a variable and a secret" deploy h1 "$changed"
+  check "which the container has" shop_web_has next changed
+  check "the stack is rolled back to what 0.2.0 deployed" m1 stack rollback shop --to 1 --timeout 2m
+  check "with its environment and secret" shop_web_has unset "$(<"$release/files/stacks/shop/password")"
+  check "and its data" volume_has h1 shop_data tables/orders 42
+}
+
+# The bridge of this worker overlaps the cluster's range, so the scenario old-containers checks the names of services.
+check_services_of_0_1_0() {
+  check "a service from before the cluster network has an address in it" holds .virtualIp m1 service inspect canary
+  check "and is updated" m1 service update canary --force --strategy rolling --timeout 2m
 }
 
 # The spec has the inode of ./site, which the unpacked directory has only by chance.
@@ -288,7 +323,7 @@ check_tokens_and_metrics() {
     --token "$(cat "$release/fixtures/worker-token")"
   check "the manager token admits a manager" starts h3 manager join --leader h1:8181 --node-id m3 --manager-only \
     --token "$(cat "$release/fixtures/manager-token")"
-  check "every metric exists, with its type and labels" eventually 20 still_offers metrics metric_names h1 9191
+  check_metrics metrics h1 9191
 }
 
 check_first_cluster() {
@@ -309,8 +344,11 @@ check_first_cluster() {
   check_reconnected_worker "$containers"
   if has_stacks; then
     check_redeploys "$containers"
-    check "every metric of the worker exists" eventually 20 still_offers worker-metrics metric_names h2 9090
+    check_metrics worker-metrics h2 9090
+    if is_0_2_0; then check_adopted_deploy; fi
     check_stack_deletion
+  elif $checks_all; then
+    check_services_of_0_1_0
   fi
   if has_takeover; then check_takeover; fi
   if is_at_least 0.4.0; then
@@ -342,7 +380,7 @@ for release in "${releases[@]}"; do
     copy_projects "$MACHINE/checkout"
   fi
   if is_at_least 0.4.0; then later_views+=("${access_views[@]}"); fi
-  check_surface
+  if has_surface; then check_surface; fi
   if ! can_run_images; then
     echo "  SKIP  only the manager of ${release##*/} is tested: the images of its clusters are for amd64"
     check_manager_alone
@@ -355,9 +393,15 @@ for release in "${releases[@]}"; do
     *) check_manager_alone ;;
   esac
 done
+if [ "${2:-0.3.0}" = 0.3.0 ]; then
+  release=$COMPATIBILITY/releases/0.3.0
+  check_stopped_site
+fi
 release=${releases[-1]}
 can_run_images || exit 0
 if has_site; then check_site; fi
 if has_server; then check_server; fi
 if has_restored && $checks_all; then check_restored; fi
 if has_office && $checks_all; then check_office; fi
+if has_depot && $checks_all; then check_depot; fi
+if has_swarm && $checks_all; then check_swarm; fi

@@ -1,17 +1,19 @@
 # shellcheck shell=bash
-# Paths on a shared file system, for the office (office.sh) and for upgrades from 0.7.0 and later.
+# Paths on a shared file system, for the office (office.sh) and for the rolling upgrade.
 use programs
 
 shared_files=$MACHINE/shared
 
 # mount_shared HOST: shows $shared_files at /srv/shared, as a client of GlusterFS would. A bind mount would be a local
-# file system on each host. The host must have a /srv of its own.
+# file system on each host. The host must have a /srv of its own. A record names the source of the mount, so that is
+# the same in every run.
 mount_shared() {
   local bindfs library
   bindfs=$(debian_package bindfs bookworm) && library=$(debian_package libfuse2 bookworm) &&
-    mkdir -p "$shared_files"/{short,long} && on "$1" mkdir -p /srv/shared &&
+    mkdir -p "$shared_files"/{short,long} && on "$1" mkdir -p /srv/shared /run/export &&
+    on "$1" mount --bind "$shared_files" /run/export &&
     on "$1" env "LD_LIBRARY_PATH=$library/lib/$(uname -m)-linux-gnu" "$bindfs/usr/bin/bindfs" \
-      -o subtype=glusterfs,attr_timeout=0,entry_timeout=0 "$shared_files" /srv/shared
+      -o subtype=glusterfs,attr_timeout=0,entry_timeout=0 /run/export /srv/shared
 }
 
 view_shared_paths() {

@@ -10,7 +10,6 @@ volumes_on() { (fleet_use "$(host_of "$1")" && echo "$MACHINE/disk/warren/volume
 
 # These take a volume, and print the directory with its files.
 original_of() { echo "$(volumes_on "${primary_of[$1]}")/${data_id_of[$1]}/data"; }
-copy_of() { echo "$(volumes_on "${primary_of[$1]}")/${data_id_of[$1]}.copy/data"; }
 replica_of() { compgen -G "$(volumes_on "${standby_of[$1]}")/*.replica/incoming/${data_id_of[$1]}/data"; }
 
 replica_is_whole() { jq -e '.copy.trees | index("incoming")' "$(replica_of "$1")/../../../manifest.json"; }
@@ -21,13 +20,13 @@ in_volume() { installed_cli h1 service exec "$1" -- sh -ec "cd /data; $2" </dev/
 write_in_volume() { eventually 60 in_volume "$@"; }
 digests() { in_volume "$1" 'busybox sha256sum *'; }
 
-# create_standby VOLUME PRIMARY STANDBY FILE...: the volume has `table`, which is rewritten, and files that are not.
+# create_standby VOLUME PRIMARY STANDBY: the volume has `table`, which is rewritten, and `intact`, which is not.
 create_standby() {
   local files=$MACHINE/volumes/$1 name
   primary_of[$1]=$2
   standby_of[$1]=$3
   mkdir -p "$files"
-  for name in table "${@:4}"; do echo "$name of $1" >"$files/$name"; done
+  for name in table intact; do echo "$name of $1" >"$files/$name"; done
   tar -C "$files" -c . | installed_cli h1 volume import "$1" - --node "$2" &&
     installed_cli h1 service create "$1" --image web:demo --mount "$1:/data" --stop-timeout 0s --update-monitor 0s \
       --timeout 2m &&
@@ -35,10 +34,10 @@ create_standby() {
     data_id_of[$1]=$(installed_cli h1 volume inspect "$1" -o json | jq -er .dataId)
 }
 
-# create_standbys NODE NODE FILE...
+# create_standbys NODE NODE
 create_standbys() {
-  require "a volume on $1 gets a standby on $2" create_standby east "$1" "$2" "${@:3}"
-  require "and one on $2 a standby on $1" create_standby west "$2" "$1" "${@:3}"
+  require "a volume on $1 gets a standby on $2" create_standby east "$1" "$2"
+  require "and one on $2 a standby on $1" create_standby west "$2" "$1"
   require "both are copied" for_both eventually 90 is_copied
 }
 
@@ -58,7 +57,7 @@ is_partly_copied() {
   local tables=("$(original_of "$1")/table" "$(replica_of "$1")/table")
   cmp -n 4096 "${tables[@]}" && ! cmp "${tables[@]}" && ! replica_is_whole "$1"
 }
-# From 0.5.0 on, the changed blocks of a large file pass through zstd before rsync starts.
+# The changed blocks of a large file pass through zstd before rsync starts.
 is_in_transfer() { is_partly_copied "$1" && on "$(host_of "${standby_of[$1]}")" pgrep -x 'rsync|zstd'; }
 
 # shape_mesh VOLUME add|del QDISC...: on the primary. Sessions and Raft do not use the mesh, so they keep their speed.

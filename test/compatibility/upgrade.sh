@@ -1,20 +1,16 @@
 #!/usr/bin/env bash
-# upgrade.sh BINARY [VERSION]: upgrades a cluster of three managers and two workers from a release (default: the
-# newest) to BINARY, node by node, under write load. Needs root.
+# upgrade.sh BINARY: upgrades a cluster of three managers and two workers from the newest release to BINARY, node by
+# node, under write load. Needs root.
 set -euo pipefail
 COMPATIBILITY=$(cd "$(dirname "$0")" && pwd)
-WARREN=$(readlink -f "${1:?usage: upgrade.sh BINARY [VERSION]}")
-version=${2:-$(basename -a "$COMPATIBILITY"/releases/* | sort -V | tail -n 1)}
+WARREN=$(readlink -f "${1:?usage: upgrade.sh BINARY}")
+version=$(basename -a "$COMPATIBILITY"/releases/* | sort -V | tail -n 1)
 released=$("$COMPATIBILITY/released-binary.sh" "$version")
 # shellcheck source=test/compatibility/harness.sh
 source "$COMPATIBILITY/harness.sh"
 # shellcheck source=test/compatibility/standbys.sh
 source "$COMPATIBILITY/standbys.sh"
-# A release's file may change these.
-has_standbys=false
-# Whether the release's managers lack a feature that new deploys need. A cluster that uses it admits no such manager.
-limits_features=true
-# It defines the before_upgrade, with_* and after_upgrade functions: the checks of what this release lacks.
+# It defines the before_upgrade, with_* and after_upgrade functions: the checks for this release.
 # shellcheck source=/dev/null
 source "$COMPATIBILITY/releases/$version/upgrade.sh"
 
@@ -24,7 +20,6 @@ container_hosts=(h2 h3 h4 h5)
 
 # install_on HOST old|new: replaces the host's binary, as an administrator would.
 install_on() { mkdir -p "$MACHINE/bin/$1" && ln -f "$MACHINE/bin/warren-$2" "$MACHINE/bin/$1/warren"; }
-is_upgraded() { [ "$MACHINE/bin/$1/warren" -ef "$MACHINE/bin/warren-new" ]; }
 # Replaces the function of fleet.sh.
 program_on() { echo "$MACHINE/bin/$1/warren"; }
 old_cli() { on "$1" "$MACHINE/bin/warren-old" "${@:2}"; }
@@ -72,10 +67,7 @@ restart() {
 }
 upgrade() { install_on "$1" new && restart "$1"; }
 
-upgrade_worker() {
-  local step=("$1 is upgraded" upgrade "$(host_of "$1")")
-  if $has_standbys; then in_mid_copy "${step[@]}"; else require "${step[@]}"; fi
-}
+upgrade_worker() { in_mid_copy "$1 is upgraded" upgrade "$(host_of "$1")"; }
 
 # move_leadership_to HOST...: restarts the leader, with the binary it has, until one of the hosts leads.
 move_leadership_to() {
@@ -101,9 +93,9 @@ watched_tasks() {
 remember_tasks() { all_containers >"$log/containers" && tasks_before=$(watched_tasks); }
 nothing_restarted() { lacks_nothing "$log/containers" <(all_containers) && equal "$(watched_tasks)" "$tasks_before"; }
 
-# creates_probe CLI HOST NODE [OPTION]
+# creates_probe CLI HOST NODE
 creates_probe() {
-  "$1" "$2" service create probe --image web:demo --constraint "node.id==$3" --stop-timeout 0s --timeout 2m "${@:4}" \
+  "$1" "$2" service create probe --image web:demo --constraint "node.id==$3" --stop-timeout 0s --timeout 2m \
     -- sh -c 'echo started; exec sleep 1000000'
 }
 
@@ -117,26 +109,10 @@ uses_probe() {
 # runs_new_task CLI HOST NODE
 runs_new_task() { creates_probe "$@" && uses_probe "$1" "$2"; }
 
-# runs_detached_task CLI HOST NODE: the same without the verdict, which managers before 0.4.0 cannot give.
-runs_detached_task() {
-  creates_probe "$@" --detach &&
-    eventually 120 holds 'any(.status.state == "TASK_STATE_RUNNING")' "$1" "$2" service ps probe &&
-    uses_probe "$1" "$2"
-}
-
 updates_probe() {
   creates_probe new_cli h1 w4 &&
     says 'Service updated' new_cli h1 service update probe --env-add A=1 --update-monitor 0s --timeout 2m &&
     uses_probe new_cli h1
-}
-
-# is_refused_for_old_managers COMMAND...: exit status 1, and the error names exactly the managers that are not upgraded.
-is_refused_for_old_managers() {
-  local status=0 host expected=()
-  "$@" 2>"$log/refusal" || status=$?
-  cat "$log/refusal"
-  for host in "${managers[@]}"; do is_upgraded "$host" || expected+=("m${host#h}"); done
-  equal "$status" 1 && equal "$(grep -ow 'm[1-3]' "$log/refusal" | sort -u | xargs)" "${expected[*]}"
 }
 
 echo 'services: {app: {image: "web:demo", scale: 0}}' >"$MACHINE/idle.yaml"
@@ -147,39 +123,11 @@ applies_file() { "$1" h1 apply -f - <<<'{"name": "idle", "image": "web:demo", "r
 # check_deploys_with_old_managers LABEL
 check_deploys_with_old_managers() {
   local file=$MACHINE/idle.yaml
-  if $limits_features; then
-    check_deploys_need_new_managers "$1"
-    return
-  fi
   check "$1: the new CLI applies a file" eventually 10 applies_file new_cli
   check "$1: deploys a stack" new_cli h1 stack deploy -c "$file" idle
   check "$1: and runs compose up" new_cli h1 compose -f "$file" -p idle up -d
   check "$1: so does the old CLI" old_cli h1 compose -f "$file" -p idle up -d
   check "$1: both store the same template" holds '.revision == "1"' new_cli h1 service inspect idle_app
-}
-
-# check_deploys_need_new_managers LABEL
-check_deploys_need_new_managers() {
-  local refused=(eventually 10 is_refused_for_old_managers new_cli h1) file=$MACHINE/idle.yaml
-  check "$1: the new CLI refuses apply, naming the old managers" "${refused[@]}" apply -f "$file"
-  check "$1: and stack deploy" "${refused[@]}" stack deploy -c "$file" idle
-  check "$1: and compose up" "${refused[@]}" compose -f "$file" -p idle up -d
-  check "$1: and a service create that would wait" "${refused[@]}" service create app --image web:demo --replicas 0
-  check "$1: and such an update" "${refused[@]}" service update web --force
-  check "$1: and scale" "${refused[@]}" service scale load-1 --replicas 1
-  check "$1: and rollback" "${refused[@]}" service rollback web
-  check "$1: nothing was stored" holds 'all(.spec.name | endswith("app") | not)' new_cli h1 service list
-  check "$1: nor updated" holds '.revision == "1"' new_cli h1 service inspect web
-  check "$1: nor scaled" holds '(.spec.replicated.replicas // 0) == 0' new_cli h1 service inspect load-1
-  check "$1: the old CLI deploys" applies_file old_cli
-}
-
-join_h6=(manager join --leader h1:8080 --node-id m6 --manager-only --node-down 2m)
-
-check_old_managers_are_refused() {
-  check "an old manager cannot join" \
-    refuses 1 'cannot be a manager' on h6 timeout 60 "$(program_on h6)" "${join_h6[@]}" --token "$manager_token"
-  check "the old worker cannot be promoted" refuses 1 'cannot be a manager' new_cli h1 node promote w5 --detach
 }
 
 check_old_manager_is_admitted() {
@@ -212,6 +160,7 @@ for host in "${container_hosts[@]}"; do c "$host" images import "$MACHINE/web.ta
 require "three managers vote" eventually 60 has_voters h1 3
 require "a service runs" old_cli h1 service create web --image web:demo --mode global --publish 8001:80 --timeout 2m
 require "four hosts run a container" equal "$(all_containers | cut -d ' ' -f 1 | xargs)" "${container_hosts[*]}"
+create_standbys w4 w5
 before_upgrade
 remember_tasks
 : >"$log/acknowledged"
@@ -223,12 +172,8 @@ require "writes are acknowledged" writes_continue
 section "a new worker with old managers"
 upgrade_worker w4
 check "it runs a new task" runs_new_task old_cli h1 w4
-if $limits_features; then
-  check "the new CLI works against an old daemon, with --detach" runs_detached_task new_cli h1 w4
-else
-  check "the new CLI works against an old daemon" runs_new_task new_cli h1 w4
-  check "it waits for an update there" updates_probe
-fi
+check "the new CLI works against an old daemon" runs_new_task new_cli h1 w4
+check "it waits for an update there" updates_probe
 check_deploys_with_old_managers "old managers"
 with_old_managers
 
@@ -253,15 +198,9 @@ check "and so does the old one" applies_file old_cli
 check "the old worker runs a new task" runs_new_task new_cli h1 w5
 check "the old CLI works against a new daemon" runs_new_task old_cli h1 w4
 with_old_worker
-if $limits_features; then check_old_managers_are_refused; else check_old_manager_is_admitted; fi
+check_old_manager_is_admitted
 check "no old node is a manager" \
   holds 'map(select(.roles | index("ROLE_MANAGER")).id) | sort == ["m1", "m2", "m3"]' new_cli h1 node list
-
-if ! $has_standbys; then
-  section "the first standbys"
-  create_standbys w4 m3 intact
-  in_mid_copy "w4 is restarted" restart h4
-fi
 
 section "the last worker"
 upgrade_worker w5
@@ -274,9 +213,9 @@ for host in "${managers[@]}"; do
 done
 check "no write failed" equal "$(cat "$log/failed-writes")" ""
 
-# These succeed now, so the version was the reason for any refusal.
 install_on h6 new
-check "an upgraded manager joins" starts h6 "${join_h6[@]}" --token "$manager_token"
+check "an upgraded manager joins" \
+  starts h6 manager join --leader h1:8080 --node-id m6 --manager-only --node-down 2m --token "$manager_token"
 check "the upgraded worker is promoted" new_cli h1 node promote w5
 check "five managers vote" eventually 60 has_voters h1 5
 check "no container was restarted" eventually 30 nothing_restarted
