@@ -228,6 +228,9 @@ let package = Package(
         "Orchestration", "WarrenAPI", "WarrenProto", .logging, .metrics, .lifecycle, .protobuf,
       ]),
     library(
+      "Manager/Migrations",
+      ["ClusterModel", "ClusterStore", "DataRules", "ManagerCore", "Orchestration", "Stacks", .logging], small),
+    library(
       "Manager/Protection",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "DataRules", "FileCopy", "ManagerCore", "OCI",
@@ -273,8 +276,8 @@ let package = Package(
       "Manager/Leader",
       [
         "ClusterModel", "ClusterStore", "Conditions", "Consensus", "DataRules", "Dispatching", "FileCopy", "Forecast",
-        "Ingress", "Lego", "ManagerCore", "NodeMembership", "Protection", "Stacks", .logging, .nioConcurrency,
-        .lifecycle,
+        "Ingress", "Lego", "ManagerCore", "Migrations", "NodeMembership", "Protection", "Stacks", .logging,
+        .nioConcurrency, .lifecycle,
       ],
       small),
     library(
@@ -467,18 +470,20 @@ let package = Package(
     testLibrary(
       "Support/TestKit",
       [
-        "ClusterModel", "Containerd", "ImageArchives", "OCI", "Raft", "RaftTransport", "Worker", .asn1, .crypto,
-        .logging, .nioConcurrency, .nioSSL,
-        .grpc, .grpcTransport, .protobuf, .subprocess, .systemPackage, .x509, "WarrenAPI", "WarrenProto",
+        "ClusterModel", "ImageArchives", "OCI", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto", .asn1, .crypto,
+        .grpc, .grpcTransport, .logging, .nioConcurrency, .nioSSL, .protobuf, .subprocess, .systemPackage, .x509,
       ]),
+    // Apart from TestKit, so that a change of the worker recompiles no test of the manager or the client.
+    testLibrary(
+      "Support/WorkerTestKit", ["ClusterModel", "Containerd", "OCI", "TestKit", "Worker", .logging, .nioConcurrency]),
     // Fixtures without tests. As a library, its "@testable import" would break "swift build -c release".
     tests(
       "Support/ManagerTestKit",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Conditions", "Consensus", "DataRules",
-        "Dispatching", "GRPCSupport", "Leader", "Listeners", "ManagerAPI", "ManagerCore", "NodeMembership",
-        "Orchestration", "Protection", "Raft", "RaftStorage", "Restic", "Stacks", "TestKit", "WarrenAPI", "WarrenProto",
-        .crypto, .grpc, .grpcTransport, .logging, .nioConcurrency, .nioCore, .protobuf,
+        "Dispatching", "GRPCSupport", "Leader", "Listeners", "ManagerAPI", "ManagerCore", "Migrations",
+        "NodeMembership", "Orchestration", "Protection", "Raft", "RaftStorage", "Restic", "Stacks", "TestKit",
+        "WarrenAPI", "WarrenProto", .crypto, .grpc, .grpcTransport, .logging, .nioConcurrency, .nioCore, .protobuf,
       ]),
     tests("Support/ManifestTestKit", ["ClusterModel", "Manifests"]),
 
@@ -517,8 +522,8 @@ let package = Package(
     tests(
       "Worker/ContainerdTests",
       [
-        "Containerd", "ClusterModel", "ImageArchives", "LogFiles", "OCI", "RegistryHosts", "TestKit", .nioConcurrency,
-        .nioCore, .nioPosix, .nioHTTP1, .nioSSL,
+        "Containerd", "ClusterModel", "ImageArchives", "LogFiles", "OCI", "RegistryHosts", "TestKit", "WorkerTestKit",
+        .nioConcurrency, .nioCore, .nioPosix, .nioHTTP1, .nioSSL,
       ],
       exclude: ["Golden"]),
     tests(
@@ -549,7 +554,7 @@ let package = Package(
       "Raft/ConsensusTests",
       [
         "ClusterModel", "ClusterStore", "Consensus", "ManagerTestKit", "Raft", "RaftStorage", "RaftTransport",
-        "TestKit", "warren-bench", .logging, .nioConcurrency,
+        "TestKit", .logging, .nioConcurrency,
       ]),
     tests(
       "Manager/ClusterStoreTests",
@@ -561,7 +566,8 @@ let package = Package(
       "Manager/DataRulesTests",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "DataRules", "Dispatching", "ManagerCore", "ManagerTestKit",
-        "NodeMembership", "Orchestration", "Protection", "Stacks", "TestKit", "WarrenAPI", "WarrenProto", .grpc,
+        "Migrations", "NodeMembership", "Orchestration", "Protection", "Stacks", "TestKit", "WarrenAPI", "WarrenProto",
+        .grpc,
       ], exclude: ["Traces"]),
     tests(
       "Manager/IngressTests",
@@ -603,10 +609,8 @@ let package = Package(
     tests(
       "Manager/DispatchingTests",
       [
-        "ClusterModel", "ClusterStore", "ClusterTLS", "Consensus", "Dispatching", "Ingress", "ManagerAPI",
-        "ManagerCore",
-        "ManagerTestKit", "NodeMembership", "Orchestration", "TestKit", "WarrenAPI", "WarrenProto", "Worker", .grpc,
-        .grpcTransport, .logging, .nioConcurrency, .nioCore, .protobuf,
+        "ClusterModel", "ClusterStore", "Consensus", "Dispatching", "Ingress", "ManagerCore", "ManagerTestKit",
+        "NodeMembership", "Orchestration", "TestKit", "WarrenAPI", "WarrenProto", .nioConcurrency, .protobuf,
       ]),
     tests(
       "Manager/AccessControlTests",
@@ -627,7 +631,20 @@ let package = Package(
       "Worker/WorkerTests",
       [
         "Worker", "ChildProcess", "ClusterModel", "DockerAPI", "HostNetwork", "Sockets", "TestKit", "VolumeStorage",
-        "Orchestration", "Restic", "WarrenProto", .grdb, .logging, .nioConcurrency,
+        "Orchestration", "Restic", "WarrenProto", "WorkerTestKit", .grdb, .logging, .nioConcurrency,
+      ]),
+    tests(
+      "Programs/AgentSessionTests",
+      [
+        "ClusterModel", "ClusterStore", "ClusterTLS", "Dispatching", "ManagerAPI", "ManagerCore", "ManagerTestKit",
+        "TestKit", "WarrenAPI", "WarrenProto", "Worker", "WorkerTestKit", .grpc, .grpcTransport, .logging,
+        .nioConcurrency, .nioCore, .protobuf,
+      ]),
+    tests(
+      "Programs/ConsensusProcessTests",
+      [
+        "ClusterModel", "ClusterStore", "Consensus", "ManagerTestKit", "Raft", "RaftStorage", "TestKit", "warren-bench",
+        "WorkerTestKit", .logging, .nioConcurrency,
       ]),
     tests(
       "Programs/WarrenCommandsTests",
@@ -636,14 +653,14 @@ let package = Package(
         "ClientKit", "Deploying", "DockerCommands", "ManifestTestKit",
         "NodeDaemon", "Observability", "HTTPServing", "ClusterModel", "HostNetwork", "Raft", "RaftStorage",
         "ClusterSecurity", "TestKit", "Conditions", "Ingress", "NodeMembership", "Dispatching", "ClusterStore",
-        "ClusterTLS", "Consensus", "WarrenProto", "Worker", .hummingbird, .coreMetrics, .logging,
+        "ClusterTLS", "Consensus", "WarrenProto", "Worker", "WorkerTestKit", .hummingbird, .coreMetrics, .logging,
         .nioCore, .nioPosix, .nioHTTP1,
       ]),
     tests(
       "Worker/IntegrationTests",
       [
         "ClusterModel", "Containerd", "DockerAPI", "HostNetwork", "ImageArchives", "LogFiles", "Worker", "TestKit",
-        "OCI", .grpc, .logging, .nioConcurrency, .nioCore, .subprocess,
+        "OCI", "WorkerTestKit", .grpc, .logging, .nioConcurrency, .nioCore, .subprocess,
       ]),
   ],
   swiftLanguageModes: [.v6]

@@ -7,21 +7,8 @@ cd "$(dirname "$0")/.."
 # SwiftPM needs the index store to generate the test entry point. Swift Testing finds its tests at run time, so a fixed
 # entry point can replace it. The file is temporary because it makes "swift test" ignore its arguments.
 trap 'rm -f Tests/XCTMain.swift' EXIT
-cat >Tests/XCTMain.swift <<'SWIFT'
-import Glibc
-import Testing
-
-@main
-struct AllTests {
-  static func main() async {
-    // The runtime has already read it, so this reaches only the programs that the tests start.
-    setenv("SWIFT_BACKTRACE", "enable=no", 1)
-    await Testing.__swiftPMEntryPoint() as Never
-  }
-}
-SWIFT
 # With a new time, the file would be compiled and the tests linked again.
-touch --reference scripts/build-tests.sh Tests/XCTMain.swift
+cp --preserve=timestamps scripts/test-entry-point.swift Tests/XCTMain.swift
 # A build plan that was cached without that file would still generate the entry point.
 options=()
 grep -qsF Tests/XCTMain.swift .build/debug.yaml || options=(--disable-build-manifest-caching)

@@ -38,6 +38,16 @@ lint_swift() {
   fi
 }
 
+# A release runs only beside the previous one, so the checks that an earlier release added have one branch left.
+lint_levels() {
+  local own
+  own=$(sed -n 's/.* current = "\([0-9]*\)\.\([0-9]*\)\..*/release\1\2/p' Sources/Support/ProgramSupport/WarrenVersion.swift)
+  if files 'Sources/*.swift' | xargs -d '\n' grep -HnowE 'release[0-9]{2,}' | grep -v ":$own\$"; then
+    echo "error: these use the feature level of an earlier release; delete each check with its other branch" >&2
+    status=1
+  fi
+}
+
 lint_python() {
   local file sources
   mapfile -t sources < <(python_files)
@@ -118,13 +128,14 @@ lint_docs() {
   } END { exit failed }' >&2 || status=1
 }
 
-all=(swift c javascript shell python template workflows mutations scenarios docs)
+all=(swift levels c javascript shell python template workflows mutations scenarios docs)
 scripts/dependencies.sh lint
 [ $# -gt 0 ] || set -- "${all[@]}"
 for linter in "$@"; do
   echo "lint: $linter"
   case $linter in
     swift) lint_swift ;;
+    levels) lint_levels ;;
     c) lint_c ;;
     javascript) lint_javascript ;;
     shell) files '*.sh' .ci/run | xargs -d '\n' shellcheck || status=1 ;;

@@ -6,7 +6,7 @@
 #   root         those that mount file systems, change owners or make namespaces
 #   integration  those with a real containerd
 #
-# For root and integration, an option --filter replaces the set's choice.
+# For root and integration, an option --filter replaces the set's choice. TEST_PROGRAM names another test program.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/cgroups.sh
@@ -27,7 +27,7 @@ root_tests=$(IFS='|' && echo "${needs_root[*]}")
 export SWIFT_BACKTRACE=enable=yes,interactive=no,threads=crashed,registers=none,images=none,symbolicate=fast
 # When all tests start together, those that wait for another process time out.
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=8
-tests=("$PWD/.build/debug/warrenPackageTests.xctest" --testing-library swift-testing "${@:2}")
+tests=("${TEST_PROGRAM:-$PWD/.build/debug/warrenPackageTests.xctest}" --testing-library swift-testing "${@:2}")
 
 # choose PATTERN OPTION...: Swift Testing runs what matches any filter, so the set's own would undo the caller's.
 choose() { [[ " ${*:2} " == *" --filter "* ]] || tests+=(--filter "$1"); }

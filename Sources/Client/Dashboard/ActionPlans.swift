@@ -51,7 +51,7 @@ struct ActionPlans {
   func drain(of node: String) async throws -> [String] {
     let loss: Warren_V1_NodeLoss
     do { loss = try await client.loss(of: node, isDrain: true, call) } catch let error as WarrenError {
-      // A node that is down, or an older manager, gives no forecast. The drain works all the same.
+      // A node that is down gives no forecast. The drain works all the same.
       return ["There is no forecast: \(error.message)"]
     }
     let effects = loss.effects.filter { ["service", "job"].contains($0.kind) }

@@ -85,7 +85,7 @@ struct DashboardFeeds: Sendable {
 
   private func peers() async {
     await parts.follow("peers", needing: "ListPeers", every: .seconds(2)) {
-      try await client.call(needing: .networks) { try await $0.listPeers(.init(), options: call) }.json()
+      try await client.call { try await $0.listPeers(.init(), options: call) }.json()
     }
   }
 

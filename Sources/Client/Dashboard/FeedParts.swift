@@ -35,7 +35,7 @@ struct FeedParts: Sendable {
           let json = try await read()
           if json != sent { await send(name, json) }
           sent = json
-        } catch let error as WarrenError where error.code == .permissionDenied || error.reason == .managersTooOld {
+        } catch let error as WarrenError where error.code == .permissionDenied {
           // Stop: a retry would fail too, and every denied call adds a record to the audit log.
           await fail(name, error)
           return group.cancelAll()

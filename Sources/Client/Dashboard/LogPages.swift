@@ -39,8 +39,6 @@ struct LogPages: Sendable {
         $0.tail = UInt32(clamping: count + 1)
         if let end { $0.until = end.wire }
       })
-    // A node of 0.6.0 ignores `until`.
-    if let end { page.lines.removeAll { $0.time >= end } }
     guard page.lines.count > count else { return onNode(page) }
     let start = page.lines[page.lines.count - count].time
     let first = try await read(

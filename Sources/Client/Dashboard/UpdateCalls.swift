@@ -66,7 +66,7 @@ struct UpdateCalls {
   }
 
   private func checkImages(ofStack stack: String) async throws -> [Warren_V1_ImageCheck] {
-    try await client.call(needing: .resilience) { try await $0.checkImages(.with { $0.stack = stack }) }.checks
+    try await client.call { try await $0.checkImages(.with { $0.stack = stack }) }.checks
   }
 
   private static func problems(of checks: [Warren_V1_ImageCheck]) -> [String] {

@@ -32,7 +32,6 @@ struct FollowSite {
     self.settings = settings
     self.checkout = checkout
     nodes = try await client.clusterNodes(settings.callOptions)
-    try FeatureLevel.survival.require(ofManagersAmong: nodes)
     guard let node = nodes.localNode else {
       throw WarrenError(
         .failedPrecondition, "\(checkout) cannot be followed on this machine; use a manager that also runs tasks")

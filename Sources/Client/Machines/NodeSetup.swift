@@ -7,8 +7,6 @@ package import WarrenAPI
 import WarrenProto
 
 /// The steps that turn a machine into a node. Each checks whether it is still needed, so any can be repeated.
-///
-/// The steps run only commands that release 0.3.0 also has.
 package enum NodeSetup {
   private struct DoctorCheck: Decodable {
     var name: String
@@ -118,10 +116,8 @@ package enum NodeSetup {
   }
 
   private static func identityFlags(of node: PlannedNode) -> String {
-    // Pass the address to a worker too, which stores it for a later promotion. Workers before 0.5.0 reject the option.
-    let version = node.package?.version ?? node.machine.version ?? ""
-    let takesAddress = node.isManager || version.compare("0.5.0", options: .numeric) != .orderedAscending
-    return "--node-id \(node.id.rawValue.shellQuoted)" + (takesAddress ? " --advertise-addr \(node.address)" : "")
+    // Pass the address to a worker too, which stores it for a later promotion.
+    "--node-id \(node.id.rawValue.shellQuoted) --advertise-addr \(node.address)"
   }
 
   /// Runs the steps. Any error is extended with the advice to run the command again.

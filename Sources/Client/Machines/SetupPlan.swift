@@ -2,6 +2,7 @@ import ClientKit
 package import ClusterModel
 import ClusterSecurity
 import CommandKit
+import ProgramSupport
 
 /// A machine, and the node that it is or will become.
 package struct PlannedNode: Sendable {
@@ -41,6 +42,11 @@ package struct SetupPlan {
     _ machines: [Machine], managers: Int, cluster: ClusterID?, packages: [WarrenPackage], network: IPv4Subnet?,
     id: NodeID? = nil
   ) throws {
+    if WarrenVersion.isOlder(packages.version, than: WarrenVersion.previous) {
+      throw Self.refusal(
+        "the package has Warren \(packages.version), and a new node needs \(WarrenVersion.previous) or later",
+        "check --package")
+    }
     for (index, machine) in machines.enumerated() {
       try machine.requireSupported()
       if let twin = nodes.first(where: { $0.machine.fingerprint == machine.fingerprint }) {

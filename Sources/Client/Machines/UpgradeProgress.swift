@@ -1,4 +1,6 @@
+import ClientKit
 package import ClusterModel
+import ProgramSupport
 import WarrenAPI
 package import WarrenProto
 
@@ -12,6 +14,18 @@ package struct UpgradeProgress {
     self.nodes = nodes
     self.info = info
     self.volumes = volumes
+  }
+
+  /// Refuses an upgrade in which managers would run side by side that are more than one release apart. Outdated workers
+  /// are no obstacle, since the upgrade is their cure.
+  package static func requireOneStep(from nodes: [ClusterNode], to version: String) throws(WarrenError) {
+    let managers = nodes.filter(\.holdsLog)
+    let outdated = managers.filter(\.isOutdated)
+    let skipsPrevious = managers.count > 1 && WarrenVersion.isOlder(WarrenVersion.previous, than: version)
+    // The upgrade announces each restart to the managers, which they understand since 0.5.0.
+    let lacksCalls = outdated.contains { WarrenVersion.isOlder($0.description.warrenVersion, than: "0.5.0") }
+    if outdated.isEmpty || !skipsPrevious && !lacksCalls { return }
+    throw ManagerVersions.refusal(of: outdated, managerCount: managers.count, upgradingTo: version)
   }
 
   /// The workers that are down. An upgrade may skip them, since some clusters never have all machines on at once.

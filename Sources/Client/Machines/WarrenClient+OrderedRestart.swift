@@ -1,5 +1,4 @@
 package import ClusterModel
-import CommandKit
 package import GRPCCore
 package import WarrenAPI
 import WarrenProto
@@ -11,9 +10,7 @@ extension WarrenClient {
   package func withOrderedRestart<Value: Sendable>(
     of node: NodeID, _ options: CallOptions, upgrade: () async throws -> Value
   ) async throws -> Value {
-    if try await !setUpgrading(true, node, options).hasRestartDeadline {
-      Terminal.warn("managers before 0.5.0 do not wait for \(node); if it restarts slowly, its tasks are replaced")
-    }
+    try await setUpgrading(true, node, options)
     // Keep renewing the announcement: an upload or a locked package manager can delay the restart past its deadline.
     let renewal = Task {
       while true {
@@ -21,7 +18,7 @@ extension WarrenClient {
         // must be less than 30 s, after which `NodeConditions` reports the restart as overdue.
         try await Task.sleep(for: OrderedRestart.limit / 6)
         // The restart may interrupt this call.
-        _ = try? await setUpgrading(true, node, options)
+        try? await setUpgrading(true, node, options)
       }
     }
     defer { renewal.cancel() }
@@ -32,14 +29,11 @@ extension WarrenClient {
     return value
   }
 
-  @discardableResult
-  private func setUpgrading(
-    _ isUpgrading: Bool, _ node: NodeID, _ options: CallOptions
-  ) async throws -> Warren_V1_Node {
+  private func setUpgrading(_ isUpgrading: Bool, _ node: NodeID, _ options: CallOptions) async throws {
     let request = Warren_V1_UpdateNodeRequest.with {
       $0.id = node.rawValue
       $0.upgrading = isUpgrading
     }
-    return try await call { try await $0.updateNode(request, options: options) }.node
+    _ = try await call { try await $0.updateNode(request, options: options) }
   }
 }

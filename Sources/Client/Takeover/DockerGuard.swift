@@ -37,9 +37,7 @@ package enum DockerGuard {
       throw DockerServer.refusal(ofSwarmStack: name)
     }
     // Swarm's volumes may be on any node, so only the leader can say where its data is.
-    if nodes.managersSupport(.survival) {
-      projects = projects.map { $0.withoutSwarm(isInSwarm: installations.contains(where: \.isInSwarm)) }
-    }
+    projects = projects.map { $0.withoutSwarm(isInSwarm: installations.contains(where: \.isInSwarm)) }
     if projects.isEmpty { return }
     let own = try await volumesWithData(on: node, client, options)
     let wasTakenOver = TakeoverFiles.stacks(.finished, in: node.description.dataDirectory).contains(name)
@@ -69,7 +67,7 @@ package enum DockerGuard {
     let names = spec.task.namedVolumes.map(\.source)
     let installations = DockerInstallation.all()
     guard !names.isEmpty, nodes.localNode != nil, !installations.isEmpty else { return }
-    let missing = Set(names).subtracting(try await client.volumesIfAny(options.callOptions).map(\.name))
+    let missing = Set(names).subtracting(try await client.allVolumes(options.callOptions).volumes.map(\.name))
     if missing.isEmpty { return }
     for docker in installations {
       guard let server = await contents(of: docker),
@@ -90,7 +88,7 @@ package enum DockerGuard {
   static func volumesWithData(
     on node: ClusterNode, _ client: WarrenClient, _ options: ClientSettings
   ) async throws -> [Warren_V1_Volume] {
-    try await client.volumesIfAny(options.callOptions).filter { volume in
+    try await client.allVolumes(options.callOptions).volumes.filter { volume in
       let path = volume.nodeID == node.id.rawValue ? node.description.mountpoint(ofData: volume.dataID) : nil
       return volume.hasData_p && path.flatMap { try? FileManager.default.contentsOfDirectory(atPath: $0) } != []
     }

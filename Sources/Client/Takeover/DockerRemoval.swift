@@ -77,7 +77,7 @@ package struct DockerRemoval {
   /// Reports the data that no takeover copies, such as that of a project which is down.
   /// - Parameter stacks: the stacks that are taken over, or reported on their own.
   private func volumesLeft(in server: DockerServer, of stacks: Set<String>) async throws -> [String] {
-    let copies = try await site.client.volumesIfAny(site.options.callOptions)
+    let copies = try await site.client.allVolumes(site.options.callOptions).volumes
     let owners = server.containers.filter { $0.isBuilder || !$0.isOneOff && stacks.contains($0.stack) }
     let mounted = Set(owners.flatMap(\.mounts).compactMap(\.volume))
     let names = server.volumes.filter { volume in

@@ -34,10 +34,8 @@ struct TakeoverCopies {
     }
     do {
       _ = try await client.call { [request] in try await $0.followImages(request, options: options.callOptions) }
-    } catch let error as WarrenError
-      where [.notFound, .invalidArgument, .unimplemented].contains(error.code) || error.reason == .managersTooOld
-    {
-      // Ignore the error: the cluster pulled the image itself, its name has no registry, or the managers are too old.
+    } catch let error as WarrenError where [.notFound, .invalidArgument].contains(error.code) {
+      // Ignore the error: the cluster pulled the image itself, or its name has no registry.
     }
   }
 
@@ -79,7 +77,7 @@ struct TakeoverCopies {
     request.requestID = newRequestID()
     if !planned.isOnAnyNode { request.nodeID = (planned.node ?? site.node.id).rawValue }
     var volume: Warren_V1_Volume
-    if let made = try await client.volumesIfAny(options.callOptions).first(where: { $0.name == request.name }) {
+    if let made = try await client.allVolumes(options.callOptions).volumes.first(where: { $0.name == request.name }) {
       volume = made
     } else {
       volume = try await client.call { [request] in try await $0.createVolume(request, options: options.callOptions) }

@@ -44,7 +44,6 @@ package struct TakeoverSite: Sendable {
   /// Finds the Swarm that runs on the cluster's machines. Its records stay on the node that has the first of them.
   package init(swarmOf client: WarrenClient, _ options: ClientSettings) async throws {
     nodes = try await client.clusterNodes(options.callOptions)
-    try FeatureLevel.survival.require(ofManagersAmong: nodes)
     let swarm = try await Swarm(among: nodes, client, options)
     var home = swarm.manager
     for member in swarm.members where member.node.id != home.node.id {
@@ -110,7 +109,7 @@ package struct TakeoverSite: Sendable {
     try await client.allServices(options.callOptions).filter { $0.stack.map(stacks.contains) == true }
   }
 
-  func volumes() async throws -> [Warren_V1_Volume] { try await client.volumesIfAny(options.callOptions) }
+  func volumes() async throws -> [Warren_V1_Volume] { try await client.allVolumes(options.callOptions).volumes }
 
   /// - Parameter id: the node that has Docker's volume; nil for `node`.
   func directory(of volume: Warren_V1_Volume, on id: NodeID?) throws -> String {

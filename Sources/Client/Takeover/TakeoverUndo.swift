@@ -129,8 +129,6 @@ package struct TakeoverUndo {
   /// Loaded and built images stay, because they cannot be pulled again.
   private func removePulledImages() async throws {
     guard record.swarm == nil, let names = record.imageNames?.values else { return }
-    // An older manager would prune even in a dry run.
-    try await site.client.require(.verification, site.options.callOptions)
     let inventory = await ImageInventory(of: site.nodes, site.client)
     let pulled = Set(names).flatMap(inventory.copies).filter { !$0.hasRecordedAt }
     if pulled.isEmpty { return }

@@ -4,7 +4,7 @@ package import Logging
 import ManagerCore
 import NIOConcurrencyHelpers
 
-/// Writes one call's audit record to this manager's log, and to the store if all managers support audit records.
+/// Writes one call's audit record to this manager's log and to the store.
 package final class AuditedCall: TransactionReviewer {
   private struct State {
     var record: AuditRecord
@@ -65,9 +65,7 @@ package final class AuditedCall: TransactionReviewer {
     record.isAccepted = changes.contains(where: \.beginsWork)
     // The request does not contain the name of a new context or certificate, so take it from the transaction.
     if record.object.isEmpty { record.object = Self.createdObjects(in: changes) }
-    if transaction.view.supports(.verification), transaction.view.auditRecords[record.id] == nil {
-      try transaction.put(record)
-    }
+    if transaction.view.auditRecords[record.id] == nil { try transaction.put(record) }
     state.withLockedValue { $0.reviewed = record }
   }
 
@@ -126,7 +124,6 @@ package final class AuditedCall: TransactionReviewer {
       return state.record
     }
     log(record)
-    guard store.view.supports(.verification) else { return }
     // Detach, so that the write survives the call's cancellation and is not itself reviewed.
     let update = Task.detached { [store] in
       try await withDeadline(Self.writeTimeout) {

@@ -110,7 +110,6 @@ package struct CallSubject: Sendable {
     case let request as Warren_V1_UndeleteVolumeRequest: [.volume(request.id)]
     case let request as Warren_V1_ReleaseVolumeRequest: [.volume(request.id)]
     case let request as Warren_V1_AdoptVolumeRequest: [.volume(request.id)]
-    case let request as Warren_V1_MoveVolumeRequest: [.volume(request.id)]
     case let request as Warren_V1_StartVolumeMoveRequest: [.volume(request.id)]
     case let request as Warren_V1_StartFailoverRequest: [.volume(request.id)]
     case let request as Warren_V1_VerifyVolumeRequest: [.volume(request.id)]
@@ -164,10 +163,7 @@ package struct CallSubject: Sendable {
 
   private static func deploy(_ request: Warren_V1_ApplyServicesRequest) -> [Target] {
     guard request.stack.isEmpty else { return [.stack(request.stack)] }
-    let specs = (request.changes + request.intent.services).map(\.spec)
-    // Clients of 0.2.0 name the stack only in labels.
-    let stacks = Set(specs.compactMap { $0.labels[ServiceSpec.stackLabel] }).sorted()
-    return stacks.map(Target.stack) + [.other(specs.map(\.name).joined(separator: ", "))]
+    return [.other((request.changes + request.intent.services).map(\.spec.name).joined(separator: ", "))]
   }
 
   /// Fills in the record's action, objects, stacks and command.

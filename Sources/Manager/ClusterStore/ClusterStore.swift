@@ -80,9 +80,25 @@ package final class ClusterStore: Sendable {
   /// Runs `body` as a transaction and stores its changes durably, all or none. After a conflict with another
   /// transaction, `body` runs again on a newer view, so it must have no side effects. On return, `view` includes the
   /// changes. A transaction without changes writes nothing.
+  ///
+  /// After an upgrade, the call waits until the leader has migrated the store.
   /// - Parameter term: see `ReplicatedLog.propose`.
-  /// - Throws: the errors of `body` and of `ReplicatedLog.propose`; `WarrenError` `.conflict` after too many conflicts.
+  /// - Throws: the errors of `body` and of `ReplicatedLog.propose`; `WarrenError` `.conflict` after too many conflicts;
+  ///   `.failedPrecondition` while a manager is outdated.
   package func update<Result>(
+    in term: UInt64? = nil, isolation: isolated (any Actor)? = #isolation,
+    _ body: (inout StoreTransaction) throws -> Result
+  ) async throws -> Result {
+    await awaitMigration()
+    return try await updateBeforeMigration(in: term) { transaction in
+      try requireMigrated(transaction.view)
+      return try body(&transaction)
+    }
+  }
+
+  /// Like `update`, but also while a manager is outdated or the store is not migrated. Only for the writes that an
+  /// upgrade needs in order to finish: what a node announces about itself, a manager's removal, and the migrations.
+  package func updateBeforeMigration<Result>(
     in term: UInt64? = nil, isolation: isolated (any Actor)? = #isolation,
     _ body: (inout StoreTransaction) throws -> Result
   ) async throws -> Result {

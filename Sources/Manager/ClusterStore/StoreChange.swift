@@ -54,12 +54,6 @@ package indirect enum StoreChange: Sendable, Equatable {
     case .request: .request
     }
   }
-
-  /// Whether the change may alter the feature level that all managers support.
-  package var changesFeatureLevel: Bool {
-    guard case .node(let old, let new) = self else { return false }
-    return old?.holdsLog != new?.holdsLog || old?.description.featureLevel != new?.description.featureLevel
-  }
 }
 
 /// The changes that one log entry made.

@@ -57,9 +57,6 @@ package protocol StoreObject: Hashable, Sendable, Identifiable where ID == Ident
   /// The keys that must be unique among the objects of this kind. The first is the name, if the kind has names.
   var uniqueKeys: [String] { get }
 
-  /// The feature level that every manager must support before the object can be stored. An object with several parts
-  /// computes the level with `HighestLevel`.
-  var requiredFeatureLevel: FeatureLevel { get }
   /// Updates the kind's secondary indexes after an object was added (`old` nil), changed or removed (`new` nil).
   static func reindex(_ view: inout StoreView, old: Self?, new: Self?)
 
@@ -80,7 +77,6 @@ package protocol StoreObject: Hashable, Sendable, Identifiable where ID == Ident
 extension StoreObject {
   package static var objectKind: StoreObjectKind { storeCases.kind }
   package var uniqueKeys: [String] { [] }
-  package var requiredFeatureLevel: FeatureLevel { .base }
   package static func reindex(_ view: inout StoreView, old: Self?, new: Self?) {}
   package var key: StoreObjectKey { StoreObjectKey(kind: Self.objectKind, id: id.rawValue) }
 }
@@ -114,12 +110,6 @@ extension ClusterService: StoreObject {
   }
   static func key(of virtualIP: IPv4Address) -> String { "address/\(virtualIP)" }
   static func key(of meshPort: PublishedPort) -> String { "port/\(meshPort.hostPort)/\(meshPort.transport.rawValue)" }
-  @HighestLevel package var requiredFeatureLevel: FeatureLevel {
-    spec.requiredFeatureLevel
-    for revision in revisions { revision.task.requiredFeatureLevel }
-    if !awaitedJobs.isEmpty { .operations }
-    if control != ServiceControl() || !pulledDigest.isEmpty || rollout?.isRebalance == true { .commands }
-  }
 }
 
 extension ClusterTask: StoreObject {
@@ -136,7 +126,6 @@ extension ClusterSecret: StoreObject {
   package static let storeCases = StoreCases(kind: .secret, change: StoreChange.secret) { .secret($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.secrets }
   package var uniqueKeys: [String] { ["\(kind)/\(name.lowercased())"] }
-  package var requiredFeatureLevel: FeatureLevel { .secrets }
 }
 
 extension SecretValue: StoreObject {
@@ -144,7 +133,6 @@ extension SecretValue: StoreObject {
     .secretValue($0.wire)
   }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.secretValues }
-  package var requiredFeatureLevel: FeatureLevel { .secrets }
 }
 
 extension StandbyGroup: StoreObject {
@@ -152,19 +140,11 @@ extension StandbyGroup: StoreObject {
     .standbyGroup($0.wire)
   }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.standbyGroups }
-  package var requiredFeatureLevel: FeatureLevel { .availability }
 }
 
 extension ClusterVolume: StoreObject {
   package static let storeCases = StoreCases(kind: .volume, change: StoreChange.volume) { .volume($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.volumes }
-  @HighestLevel package var requiredFeatureLevel: FeatureLevel {
-    FeatureLevel.volumes
-    if isPath || origin != nil || disposal != nil || !options.sealed.isEmpty { .dataRecords }
-    if backup != nil || inheritedBackup != nil { .safeguards }
-    if standby != nil || declaredStandby != nil || superseded != nil { .availability }
-    if standby?.bandwidth != nil || declaredStandby?.bandwidth != nil { .verification }
-  }
   package var uniqueKeys: [String] { name == path ? ["\(nodeID?.rawValue ?? ""):\(path)"] : [name.lowercased()] }
 }
 
@@ -173,7 +153,6 @@ extension BackupRecord: StoreObject {
     .backupRecord($0.wire)
   }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.backupRecords }
-  package var requiredFeatureLevel: FeatureLevel { .safeguards }
 }
 
 extension BackupDestination: StoreObject {
@@ -182,31 +161,23 @@ extension BackupDestination: StoreObject {
   }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.backupDestinations }
   package var uniqueKeys: [String] { [name.lowercased(), "repository/\(repository)"] }
-  @HighestLevel package var requiredFeatureLevel: FeatureLevel {
-    FeatureLevel.safeguards
-    if verifyEvery != Self.defaultVerifyEvery || !drillSchedule.isEmpty { .verification }
-    if bandwidth != 0 || !isPrunedAutomatically { .verification }
-  }
 }
 
 extension ClusterNetwork: StoreObject {
   package static let storeCases = StoreCases(kind: .network, change: StoreChange.network) { .network($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.networks }
   package var uniqueKeys: [String] { [name.lowercased()] }
-  package var requiredFeatureLevel: FeatureLevel { .networks }
 }
 
 extension ImageRecord: StoreObject {
   package static let storeCases = StoreCases(kind: .image, change: StoreChange.image) { .image($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.images }
-  package var requiredFeatureLevel: FeatureLevel { .safeguards }
 }
 
 extension AlertReceiver: StoreObject {
   package static let storeCases = StoreCases(kind: .alert, change: StoreChange.alert) { .alertReceiver($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.alertReceivers }
   package var uniqueKeys: [String] { [name.lowercased()] }
-  package var requiredFeatureLevel: FeatureLevel { format == .email ? .verification : .safeguards }
 }
 
 extension ACMEAccount: StoreObject {
@@ -214,7 +185,6 @@ extension ACMEAccount: StoreObject {
     .acmeAccount($0.wire)
   }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.acmeAccounts }
-  package var requiredFeatureLevel: FeatureLevel { .availability }
 }
 
 extension IngressCertificate: StoreObject {
@@ -223,13 +193,11 @@ extension IngressCertificate: StoreObject {
   }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.certificates }
   package var uniqueKeys: [String] { [name] }
-  package var requiredFeatureLevel: FeatureLevel { .availability }
 }
 
 extension ClusterStack: StoreObject {
   package static let storeCases = StoreCases(kind: .stack, change: StoreChange.stack) { .stack($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.stacks }
-  package var requiredFeatureLevel: FeatureLevel { .operations }
 }
 
 extension StackDeploy: StoreObject {
@@ -237,24 +205,11 @@ extension StackDeploy: StoreObject {
     .stackDeploy($0.wire)
   }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.stackDeploys }
-  @HighestLevel package var requiredFeatureLevel: FeatureLevel {
-    FeatureLevel.operations
-    for service in services { service.requiredFeatureLevel }
-  }
 }
 
 extension ClusterOperation: StoreObject {
   package static let storeCases = StoreCases(kind: .operation, change: StoreChange.operation) { .operation($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.operations }
-  package var requiredFeatureLevel: FeatureLevel {
-    switch kind {
-    case .updateStack: .resilience
-    case .importVolume, .deleteVolume, .undeleteVolume, .drill: .verification
-    case .failOver: .availability
-    case .restoreBackup: .safeguards
-    default: .operations
-    }
-  }
   /// Keys that make two concurrent starts of the same operation conflict. The call that loses retries, and then finds
   /// the operation that the other call started.
   package var uniqueKeys: [String] {
@@ -270,7 +225,6 @@ extension ClusterOperation: StoreObject {
 extension IssuedContext: StoreObject {
   package static let storeCases = StoreCases(kind: .context, change: StoreChange.context) { .context($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.contexts }
-  package var requiredFeatureLevel: FeatureLevel { isBrowser ? .operability : .verification }
 }
 
 extension AuditRecord: StoreObject {
@@ -278,7 +232,6 @@ extension AuditRecord: StoreObject {
     .auditRecord($0.wire)
   }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.auditRecords }
-  package var requiredFeatureLevel: FeatureLevel { .verification }
 
   /// Records of denied calls are kept in a separate age list. An update never changes whether a call was denied, so a
   /// record never moves between the lists.

@@ -22,7 +22,7 @@ package struct StoreTransaction {
   ///
   /// The store sets the version and the timestamps.
   /// - Throws: `WarrenError` `.conflict` if the caller's copy is stale or the object is gone; `.alreadyExists` if its
-  ///   ID or its name is taken; `.failedPrecondition` if a manager is too old to read it.
+  ///   ID or its name is taken.
   package mutating func put<Object: StoreObject>(_ object: Object) throws {
     let table = view[keyPath: Object.table]
     try checkVersion(of: object, current: table[object.id])
@@ -33,15 +33,14 @@ package struct StoreTransaction {
         "\(Object.objectKind) \(key) already exists (id \(owner)). Choose another name, or remove that one first."
       )
     }
-    try raiseFeatureLevel(to: object.requiredFeatureLevel)
     touch(object.key)
     view.set(object)
   }
 
-  /// Raises the cluster's feature level, or throws if a manager does not support `level`. Every `put` calls this, so
-  /// the check applies to the leader's own writes as well as to API requests.
+  /// Raises the cluster's feature level, or throws if a manager does not support `level`. Call it before storing
+  /// anything that the previous release would misread.
   package mutating func raiseFeatureLevel(to level: FeatureLevel) throws {
-    guard level > .base, var cluster = view.cluster, cluster.featureLevel < level else { return }
+    guard var cluster = view.cluster, cluster.featureLevel < level else { return }
     try level.require(ofManagersAmong: view.nodes)
     // Make the transaction conflict if a manager reports a different level before the commit. A joining manager also
     // causes a conflict, because joining writes the cluster object.

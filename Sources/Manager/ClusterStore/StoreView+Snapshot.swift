@@ -14,7 +14,7 @@ extension StoreView {
     func sorted<Object: StoreObject>(_ table: StoreTable<Object>) -> [Object] { table.sorted { $0.id < $1.id } }
     var message = Warren_V1_StoreSnapshot()
     try message.merge(serializedBytes: unknown.bytes)
-    message.format = Self.format(at: cluster?.featureLevel ?? .base)
+    message.format = Self.format(at: cluster?.featureLevel ?? .previous)
     message.index = index
     if let cluster { message.cluster = cluster.wire }
     message.nodes = sorted(nodes).map(\.wire)

@@ -80,7 +80,8 @@ extension ServiceForecast {
   }
 
   private var otherWorkers: [ClusterNode] { before.nodes.filter { $0.id != node && $0.isWorker } }
-  private var hasOtherNode: Bool { otherWorkers.contains { $0.state == .ready && $0.availability == .active } }
+  private var activeWorkers: [ClusterNode] { otherWorkers.filter { $0.state == .ready && $0.availability == .active } }
+  private var hasOtherNode: Bool { activeWorkers.contains { !$0.isOutdated } }
 
   private func imageAdvice(on target: NodeID) -> String {
     let pull = "warren image pull \(service.spec.task.container.image) --node \(target)"
@@ -101,7 +102,8 @@ extension ServiceForecast {
   private var noOtherNode: Explanation {
     guard hasOtherNode else {
       let advice = otherWorkers.isEmpty ? "warren node add USER@HOST" : "bring back or activate another node"
-      return Explanation(cause: .room, reason: "no other node takes tasks", advice: advice)
+      let upgrade = activeWorkers.compactMap(\.outdatedReason).min()
+      return Explanation(cause: .room, reason: "no other node takes tasks", advice: upgrade ?? advice)
     }
     return Explanation(
       cause: .constraint, reason: "no other node that takes tasks meets its constraints, devices and platform",

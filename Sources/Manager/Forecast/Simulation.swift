@@ -83,7 +83,7 @@ struct Simulation {
     if let shortage = imageShortages[task.serviceID] {
       let platform = view.node(node)?.description.architecture
       let hasPeer = shortage.holders.contains {
-        view.isReady($0) && view.node($0)?.description.architecture == platform
+        view.isReady($0) && view.node($0)?.isOutdated == false && view.node($0)?.description.architecture == platform
       }
       guard shortage.holders.contains(node) || shortage.cause == .registryAway && hasPeer else { return false }
     } else if let record = view.imageRecord(of: missing.reference, pinnedTo: missing.digest),

@@ -10,6 +10,7 @@ import Ingress
 import Lego
 package import Logging
 package import ManagerCore
+import Migrations
 import NIOConcurrencyHelpers
 import NodeMembership
 package import Protection
@@ -95,6 +96,15 @@ package final class LeaderDuties: Service {
   /// two such passes would hold up the heartbeats of all worker sessions.
   private static func onOwnThread(_ loop: @Sendable () async -> Void) async { try? await BlockingExecutor.run(loop) }
 
+  /// Converts the data of earlier releases, once no manager is outdated. The control loops know only the new shape.
+  /// - Returns: false if the leadership has ended first.
+  private func migrate(in loops: LoopContext) async -> Bool {
+    if store.view.isMigrated { return true }
+    guard await store.until([.node], { $0.outdatedManagers.isEmpty }) else { return false }
+    await Migrations.run(in: loops, sealer: sealer)
+    return !Task.isCancelled
+  }
+
   private func serve(_ leadership: Leadership) async {
     logger.notice("leadership.begun", metadata: ["term": "\(leadership.term)"])
     let grantor = LeaderGrantor(store: store) { [log] in
@@ -117,7 +127,6 @@ package final class LeaderDuties: Service {
       store: store, term: leadership.term, now: store.now, failures: failures, logger: logger)
     let members = MemberLoop(loops: loops, log: log, downAfter: downAfter)
     let certificates = CertificateLoop(loops: loops, sealer: sealer, client: lego) { await dispatcher.connectedNodes }
-    let credentials = CredentialSealing(loops: loops, sealer: sealer)
     let leases = LeaderLeases(store: store, grantor: grantor, nodes: nodes.withLockedValue { $0 }) {
       await dispatcher.sessionAge(of: $0)
     }
@@ -136,18 +145,18 @@ package final class LeaderDuties: Service {
     current.withLockedValue { $0 = dispatcher }
     await withDiscardingTaskGroup { group in
       group.addTask { try? await dispatcher.run() }
-      group.addTask { try? await control.run() }
       group.addTask { await members.run() }
+      group.addTask { await Self.onOwnThread(alerts.run) }
+      guard await migrate(in: loops) else { return }
+      group.addTask { try? await control.run() }
       group.addTask { await standbys.run() }
       group.addTask { await certificates.run() }
-      group.addTask { await Self.onOwnThread(alerts.run) }
       group.addTask { await failovers.run() }
       group.addTask { [forecaster] in await Self.onOwnThread { await forecaster.run(in: loops) } }
       group.addTask { await StackAdoption.run(in: loops) }
       group.addTask { await Self.onOwnThread { await Respreading.run(context, in: loops) } }
       group.addTask { await AutoRemoval.run(in: loops) }
       group.addTask { await AuthorityRotation.run(in: loops) }
-      group.addTask { await credentials.run() }
       group.addTask { await images.run() }
       if let provider = imageProvider.withLockedValue({ $0 }) {
         let keeper = ImageKeeper(

@@ -53,6 +53,9 @@ package struct LeaderForwarding: ServerInterceptor {
     guard !ReadConsistency.mayBeStale, let call = AuthorizedCall.current,
       let (leader, term) = try await leader(for: call), let own = credentials.value
     else { return try await next(request, context) }
+    // An outdated leader would ignore the fields that it does not know, such as that of a dry run.
+    let isOutdated = store.view.logHolders.contains { $0.apiAddress == leader.apiAddress && $0.isOutdated }
+    if isOutdated, try RPCPolicy.of(context.descriptor.method).action != nil { try store.view.refuseOutdatedManagers() }
     let metadata = try call.forwarding(by: own.identity)
     let dial = ManagerDial(
       try HostPort(manager: leader.apiAddress), tls: ManagerTLS(credentials, now: store.now), timeout: nil)

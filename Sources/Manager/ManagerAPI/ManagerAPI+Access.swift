@@ -26,7 +26,6 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_IssueAdminCertificateResponse {
     let view = try await currentView()
     let role = try IssuedContext.Role(wire: request.role)
-    if role != .admin { try view.require(.verification) }
     let validity = request.hasValidity ? Duration(wire: request.validity) : AdminContext.defaultValidity
     let (name, issued) = try admission().context(
       request: Array(request.certificateRequest), role: role, validity: validity)
@@ -38,7 +37,6 @@ extension ManagerAPI {
     do {
       try await store.update { transaction in
         try NodeReports.record(context: name, leaf, in: &transaction)
-        guard role != .admin || transaction.view.supports(.verification) else { return }
         try ContextRules.add(record, issuedWith: call?.serial, now: store.now(), in: &transaction)
       }
     } catch  where role == .admin && call?.caller == .local && request.stacks.isEmpty {
@@ -87,7 +85,6 @@ extension ManagerAPI {
     request: Warren_V1_ListAuditRequest, context: ServerContext
   ) async throws -> Warren_V1_ListAuditResponse {
     let view = try await currentView()
-    try view.require(.verification)
     let since = Timestamp(wire: request.since)
     let records = view.auditRecords.filter { record in
       let isByCaller = [record.caller, record.serial].contains(request.by) || record.caller.hasPrefix("\(request.by)@")

@@ -29,7 +29,6 @@ extension ManagerAPI {
       return report
     }
     guard node.isWorker else { return skipped("the node runs no containers; use df and du there") }
-    guard node.description.featureLevel >= .operability else { return skipped("upgrade Warren there") }
     guard let operations = try? operations(on: node.id, for: "its disks") else {
       return skipped("the node has no session to a manager; run 'warren doctor' there")
     }

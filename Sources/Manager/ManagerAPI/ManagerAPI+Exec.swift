@@ -17,7 +17,6 @@ extension ManagerAPI {
       }
       let command = try Self.command(start)
       let task = try target(of: start, in: try await currentView())
-      if command.isDetached, let node = task.nodeID { try requireCurrentVersion(of: node, to: "detach a command") }
       // A second `start` message is treated as the end of the client's input.
       let input = AsyncStream<ExecInput> {
         while let message = try? await requests.next() {
@@ -31,13 +30,6 @@ extension ManagerAPI {
         try await response.write(output.wire)
       }
     }
-  }
-
-  /// Throws if the node runs an older version of Warren. Such a node would ignore the newer fields of the request, and
-  /// so perform the wrong action.
-  func requireCurrentVersion(of node: NodeID, to action: String) throws(WarrenError) {
-    if store.view.featureLevel(of: node) >= .verification { return }
-    throw WarrenError(.failedPrecondition, "node \(node) is too old to \(action); upgrade Warren there")
   }
 
   private static func command(_ start: Warren_V1_ExecStart) throws(WarrenError) -> ExecCommand {
@@ -73,7 +65,7 @@ extension ManagerAPI {
     }
     let service = try view.findService(start.service)
     let running = view.tasks(ofService: service.id).filter { $0.status.state == .running && $0.isMeantToRun }
-    let reached = running.filter { $0.nodeID.map(canReach) ?? false }
+    let reached = running.filter { $0.nodeID.flatMap(view.node).map { canReach($0.id) && !$0.isOutdated } ?? false }
     guard let task = (reached.isEmpty ? running : reached).min(by: { $0.listingKey < $1.listingKey }) else {
       throw WarrenError(
         .failedPrecondition,

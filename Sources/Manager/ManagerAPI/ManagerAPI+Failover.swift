@@ -12,7 +12,6 @@ extension ManagerAPI {
     request: Warren_V1_StartFailoverRequest, context: ServerContext
   ) async throws -> Warren_V1_StartFailoverResponse {
     let view = try await currentView()
-    try view.require(.availability)
     let volume = try view.findVolume(request.id)
     let group = try view.findStandbyGroup(of: volume)
     var response = Warren_V1_StartFailoverResponse()

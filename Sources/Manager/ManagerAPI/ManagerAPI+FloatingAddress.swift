@@ -11,7 +11,6 @@ extension ManagerAPI {
     if request.address.isEmpty { return nil }
     let ip = try FloatingAddress.parse(request.address)
     let view = try await currentView()
-    try view.require(.availability)
     let settings = try IngressChange(request, newID: .random()).settings(in: view)
     let candidates = AddressChoice.candidates(for: settings, in: view)
     let probes = await probeAddress(ip, on: candidates.compactMap(view.node), within: .seconds(8))
@@ -30,7 +29,7 @@ extension ManagerAPI {
     _ ip: IPv4Address, on nodes: [ClusterNode], within limit: Duration
   ) async -> [NodeID: AddressProbe] {
     await withTaskGroup(of: [NodeID: AddressProbe].self) { group in
-      for node in nodes where node.description.featureLevel >= .availability {
+      for node in nodes {
         group.addTask {
           let probe = try? await withDeadline(limit) { try await operations(on: node.id, for: "").probeAddress(ip) }
           return probe.map { [node.id: $0] } ?? [:]

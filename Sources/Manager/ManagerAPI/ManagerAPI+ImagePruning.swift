@@ -61,16 +61,13 @@ extension ManagerAPI {
     var answer = Warren_V1_PruneImagesResponse()
     // Skip the call if no image was chosen, because an empty list would mean all images.
     if !request.dryRun, !chosen.isEmpty {
-      if chosen.count < unused.count { try requireCurrentVersion(of: node, to: "remove only some of its images") }
       let result = try await operations.pruneImages(only: removed.sorted())
       removed = Set(result.references)
       answer.freedBytes = result.freedBytes
       try await store.update { try ImageRecords.forgetImages(removed, on: node, in: &$0) }
       for image in removed.intersection(named) { try await noteForDownServices(image, is: nil) }
     }
-    if !request.dryRun, request.references.isEmpty, store.view.featureLevel(of: node) >= .independence {
-      answer.freedBytes += try await operations.pruneDownloads()
-    }
+    if !request.dryRun, request.references.isEmpty { answer.freedBytes += try await operations.pruneDownloads() }
     answer.references = removed.sorted()
     answer.images = chosen.filter { removed.contains($0.reference) }.map { $0.wire(on: node) }
     return answer

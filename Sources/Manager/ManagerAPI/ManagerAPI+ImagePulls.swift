@@ -72,7 +72,6 @@ extension ManagerAPI {
     of image: String, for services: [String], asking node: any NodeOperations, login: RegistryLogin?
   ) async throws {
     let view = store.view
-    guard view.supports(.operability) else { return }
     let records = [view.imageRecord(of: image)] + users(of: image, among: services).map(view.imageRecord(of:))
     for record in records.compactMap(\.self).distinct(by: \.id) where record.origin != .registry {
       var query = TagQuery(reference: image)

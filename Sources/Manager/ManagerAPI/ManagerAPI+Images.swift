@@ -71,7 +71,7 @@ extension ManagerAPI {
     request: Warren_V1_FindLayerRequest, context: ServerContext
   ) async throws -> Warren_V1_FindLayerResponse {
     let node = try await imageNode(request.nodeID)
-    guard store.view.featureLevel(of: node.id) >= .verification, request.digest.utf8.count < 200 else { return .init() }
+    guard request.digest.utf8.count < 200 else { return .init() }
     if AuthorizedCall.current?.deployer?.ownLayers(in: store.view).contains(request.digest) == false { return .init() }
     let found = try await context.whileConnected { try await node.operations.hasLayer(request.digest) }
     return .with { $0.found = found }
@@ -81,7 +81,6 @@ extension ManagerAPI {
   private func load(
     _ archive: AsyncThrowingStream<[UInt8], any Error>, on node: NodeID, _ operations: any NodeOperations
   ) async throws -> [NodeImage] {
-    guard store.view.supports(.safeguards) else { return try await operations.loadImages(archive) }
     var approve: ArchiveInspector.Approval?
     if let deployer = AuthorizedCall.current?.deployer {
       approve = { [store, audit] records, absent in

@@ -22,11 +22,12 @@ extension ManagerAPI {
         .permissionDenied, "node \(own) may remove itself only, not \(request.id.quoted); ask as an administrator")
     }
     let overview = try await attendance(for: request.id)
-    return try await store.update { transaction in
+    return try await store.updateBeforeMigration { transaction in
       if let earlier = try transaction.outcome(of: Self.removeMethod, requestID: request.requestID) {
         return .with { $0.underWay = transaction.view.node(NodeID(earlier.objectID)) != nil }
       }
       var node = try transaction.view.findNode(request.id)
+      if !node.holdsLog { try transaction.view.refuseOutdatedManagers() }
       var volumes = try VolumeUsage.volumeNotes(forRemovalOf: node, force: request.force, in: transaction.view)
       volumes += try StandbyGuards.standbyNotes(forRemovalOf: node.id, force: request.force, in: transaction.view)
       let rules = MembershipRules(view: transaction.view, overview: overview)
@@ -82,12 +83,13 @@ extension ManagerAPI {
     }
     let overview = try await attendance(for: request.id)
     let now = store.now()
-    let (node, notes) = try await store.update { transaction -> (ClusterNode, [String]) in
+    let (node, notes) = try await store.updateBeforeMigration { transaction -> (ClusterNode, [String]) in
       let stored = try transaction.view.findNode(request.id)
       var node = stored
       let rules = MembershipRules(view: transaction.view, overview: overview)
       let notes: [String]
       if request.role == .manager {
+        try transaction.view.refuseOutdatedManagers()
         notes = try rules.promotion(of: node)
         if !node.isManager {
           node.roles.insert(.manager)

@@ -49,11 +49,7 @@ extension ManagerAPI {
       // Activation cancels an unfinished drain, which would otherwise drain the node again after moving its volumes.
       let drain = transaction.view.unfinishedOperation(.drainNode, of: node.id.rawValue)
       if let drain, availability == .active, own == nil { try Operations.cancel(drain, in: &transaction) }
-      // Record the reboot only if all managers support it, because an older manager would not clear the mark when the
-      // node returns.
-      if request.rebooting, !node.isRebooting, transaction.view.supports(.operability) {
-        node.orderedRestart = OrderedRestart(.reboot, orderedAt: now)
-      }
+      if request.rebooting, !node.isRebooting { node.orderedRestart = OrderedRestart(.reboot, orderedAt: now) }
       if request.hasUpgrading, !node.isRebooting {
         node.orderedRestart = request.upgrading ? OrderedRestart(.upgrade, orderedAt: now) : nil
       }

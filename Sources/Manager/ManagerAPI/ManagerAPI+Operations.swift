@@ -66,10 +66,7 @@ extension ManagerAPI {
   package func listOperations(
     request: Warren_V1_ListOperationsRequest, context: ServerContext
   ) async throws -> Warren_V1_ListOperationsResponse {
-    // A client fails on an unknown kind of operation, so filter by the client's feature level. Clients of 0.3.0 send no
-    // level.
-    let level = max(FeatureLevel(rawValue: request.featureLevel), .availability)
-    let operations = try await currentView().operations.filter { $0.requiredFeatureLevel <= level }
+    let operations = try await currentView().operations
     let (page, next) = try Pager(request.page).page(operations, by: \.id.rawValue) { answer($0) }
     return .with {
       $0.operations = page

@@ -31,7 +31,6 @@ extension ManagerAPI {
   private func setAutomaticRebalance(_ request: Warren_V1_RebalanceRequest) async throws -> Warren_V1_RebalanceResponse
   {
     try await store.update { transaction in
-      try FeatureLevel.survival.require(ofManagersAmong: transaction.view.nodes)
       guard var cluster = transaction.view.cluster, cluster.rebalancesAutomatically != request.automatic,
         !request.dryRun
       else { return }

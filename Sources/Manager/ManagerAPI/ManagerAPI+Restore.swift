@@ -13,13 +13,8 @@ extension ManagerAPI {
     request: Warren_V1_StartRestoreRequest, context: ServerContext
   ) async throws -> Warren_V1_StartRestoreResponse {
     let view = try await currentView()
-    try view.require(.safeguards)
     var restore = try RestoreRequest(wire: request.restore)
     try restore.validate()
-    if restore.acceptsRewritten { try view.require(.verification) }
-    if restore.isPartial { try view.require(.resilience) }
-    if restore.rollback != nil { try view.require(.operability) }
-    if let rollback = restore.rollback, !(rollback.kept + rollback.replaced).isEmpty { try view.require(.independence) }
     restore.rollback?.stopped = []
     restore.node = try restore.node.map { try view.findNode($0.rawValue).id }
     var plan: RestorePlan?

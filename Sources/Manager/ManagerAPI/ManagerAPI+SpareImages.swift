@@ -33,10 +33,6 @@ extension ManagerAPI: ImageProvider {
   private func pull(_ image: ImageNeed, on node: NodeID, _ target: any NodeOperations) async throws {
     let view = store.view
     let login = try sealer.login(for: image.name, in: view)
-    guard view.featureLevel(of: node) >= .survival else {
-      for try await _ in try await target.pullImage(image.pinnedName, login: login) {}
-      return
-    }
     if try await target.pullSpare(image.pinnedName, login: login) { return }
     let copy = pulledCopy(of: image.pinnedName, digest: image.digest, to: node, in: view)
     if image.isPulled, image.mayPull, try await copy.run(to: target, onStart: { _ in }) { return }
@@ -49,7 +45,7 @@ extension ManagerAPI: ImageProvider {
   /// layers of its own platform.
   func pulledCopy(of pinnedName: String, digest: String, to id: NodeID, in view: StoreView) -> ImageCopy {
     var sources: [NodeID: any NodeOperations] = [:]
-    for node in view.nodes where node.id != id && node.description.featureLevel >= .survival {
+    for node in view.nodes where node.id != id && !node.isOutdated {
       guard node.description.architecture == view.node(id)?.description.architecture else { continue }
       sources[node.id] = try? operations(on: node.id, for: "")
     }

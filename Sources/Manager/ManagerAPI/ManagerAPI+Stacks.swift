@@ -14,15 +14,15 @@ extension ManagerAPI {
   package func applyServices(
     request: Warren_V1_ApplyServicesRequest, context: ServerContext
   ) async throws -> Warren_V1_ApplyServicesResponse {
+    try Deploy.requireIntent(of: request)
     var deploy = try Deploy(request, newID: ServiceID.random)
     deploy.isByAdministrator = AuthorizedCall.current?.deployer == nil
     if request.dryRun { return try await preview(deploy) }
     let before = store.view
     let outcome: Committed
     do {
-      // Clients before 0.4.0 send no intent, and fail on unknown kinds of findings.
       outcome = try await commit(
-        "ApplyServices", requestID: request.requestID, reportsInFull: request.hasIntent, rehearsal: request.rehearsalID,
+        "ApplyServices", requestID: request.requestID, reportsInFull: true, rehearsal: request.rehearsalID,
         allowsCopies: !request.unlessFilesNeeded
       ) {
         try deploy.decided(in: $0)

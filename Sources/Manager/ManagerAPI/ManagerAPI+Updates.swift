@@ -14,7 +14,6 @@ extension ManagerAPI {
     request: Warren_V1_CheckImagesRequest, context: ServerContext
   ) async throws -> Warren_V1_CheckImagesResponse {
     let view = try await currentView()
-    try view.require(.resilience)
     if !request.stack.isEmpty { _ = try view.findStack(request.stack) }
     let caller = AuthorizedCall.current
     let services = ImageChecks.services(ofStack: request.stack, in: view).filter {
@@ -38,7 +37,6 @@ extension ManagerAPI {
   package func startUpdate(
     request: Warren_V1_StartUpdateRequest, context: ServerContext
   ) async throws -> Warren_V1_StartUpdateResponse {
-    try await currentView().require(.resilience)
     let id = OperationID.random()
     var update = StackUpdate(request.hasDeploy ? .file : .tags)
     update.uncopied = request.noCopy

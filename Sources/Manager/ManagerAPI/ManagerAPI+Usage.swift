@@ -61,7 +61,7 @@ extension ManagerAPI {
 
   private func history(of node: NodeID, _ query: UsageQuery) async -> Result<[UsageSeries], WarrenError> {
     do {
-      let operations = try operationContext.operations(on: node, needing: .operability)
+      let operations = try operationContext.operations(on: node)
       return .success(try await withDeadline(.seconds(20)) { try await operations.usageHistory(query) })
     } catch {
       return .failure(error as? WarrenError ?? WarrenError(.deadlineExceeded, "it did not answer in time"))

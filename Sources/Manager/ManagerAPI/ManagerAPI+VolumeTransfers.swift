@@ -9,30 +9,8 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// Volume moves, imports and exports that run only as long as the client's call lasts.
+/// Volume imports and exports that run only as long as the client's call lasts.
 extension ManagerAPI {
-  /// Moves a volume during the call. Used by 0.2.0 clients, and whenever a manager is too old for `startVolumeMove`.
-  package func moveVolume(
-    request: Warren_V1_MoveVolumeRequest, response: RPCWriter<Warren_V1_MoveVolumeProgress>, context: ServerContext
-  ) async throws {
-    let view = try await currentView()
-    let plan = try VolumeMovePlan(
-      moving: view.findVolume(request.id), to: request.nodeID.isEmpty ? nil : view.findNode(request.nodeID), in: view)
-    let report: VolumeCopier.Report = { progress in
-      try await response.write(
-        .with {
-          $0.names = plan.volumes.map(\.name)
-          $0.nodeID = plan.target.rawValue
-          $0.step = progress.step
-          $0.doneBytes = progress.doneBytes
-          $0.totalBytes = progress.totalBytes
-        })
-    }
-    try await context.whileConnected {
-      try await VolumeMoves.moveWithinCall(request.id, as: plan, operationContext, report: report)
-    }
-  }
-
   package func importVolume(
     request: RPCAsyncSequence<Warren_V1_ImportVolumeRequest, any Error>, context: ServerContext
   ) async throws -> Warren_V1_ImportVolumeResponse {

@@ -189,7 +189,6 @@ struct RPCPolicy: Sendable {
     "ReleaseVolume": RPCPolicy(.admins, .forwardedToLeader, .changes("volume release")),
     "SyncFiles": RPCPolicy(.admins, .forwardedToLeader, .deployers, .acts("volume sync")),
     "AdoptVolume": RPCPolicy(.admins, .forwardedToLeader, .changes("volume adopt")),
-    "MoveVolume": RPCPolicy(.admins, .forwardedToLeader, .changes("volume move")),
     "ExportVolume": RPCPolicy(.admins, .forwardedToLeader, .acts("volume export")),
     "RenewExport": RPCPolicy(.admins, .forwardedToLeader),
     "ImportVolume": RPCPolicy(.admins, .forwardedToLeader, .deployers, .acts("volume import")),

@@ -6,8 +6,6 @@ import WarrenProto
 
 /// Stores a deploy's report, so that a client that lost the response, for example in a leader change, gets it on retry.
 /// The report cannot be recomputed, because it compares the deploy with the state before the deploy.
-///
-/// The report has its own request record, because a 0.4.0 manager would misread extra text in the deploy's record.
 extension StoreTransaction {
   private static let reportMethod = "DeployReport"
   /// The report's size is limited because every manager holds thousands of request records in memory.
@@ -26,7 +24,7 @@ extension StoreTransaction {
     try remember(Self.reportMethod, requestID: Self.reportID(requestID), object: Data(bytes).base64EncodedString())
   }
 
-  /// Returns the stored report; nil if the request had no `intent` field, or if an older leader committed the deploy.
+  /// Returns the stored report; nil if the deploy was committed without one.
   func deployReport(requestID: String) -> Warren_V1_ApplyServicesResponse? {
     guard let record = view.request(Identifier(Self.reportID(requestID))), record.method == Self.reportMethod,
       let data = Data(base64Encoded: record.objectID)

@@ -28,8 +28,10 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var formerManagers: [FormerManager] = []
   /// Nil if the cluster has never been restored from a backup.
   package var restoration: Restoration?
-  /// The highest `FeatureLevel` that any stored object has required so far. Every manager supports at least this level.
-  package var featureLevel = FeatureLevel.base
+  /// The level that a release needs to open this store. Every manager has at least this level.
+  package var featureLevel = FeatureLevel.previous
+  /// The number of the last migration that this store has been through; 0 in a store from before 0.9.0.
+  package var lastMigration = Cluster.latestMigration
   /// The address range of the cluster network. Nil until that network is enabled.
   package var range: ClusterRange?
   /// The value of `--cluster-range`: the range to use when the cluster network is turned on.
@@ -60,6 +62,9 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var unknown = UnknownFields()
 
   package init(id: ClusterID) { self.id = id }
+
+  /// The number of the last entry in the list of `Migrations`.
+  package static let latestMigration: UInt32 = 8
 
   /// The maximum length of `removedKeys`. Each node has up to two keys.
   private static let mostRemovedKeys = 512

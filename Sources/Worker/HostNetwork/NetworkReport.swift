@@ -13,8 +13,8 @@ package struct NetworkReport: Codable, Equatable, Sendable {
   /// The ids of the peers that are reached through a relay.
   package var relayed: [String] = []
   package var unreachable: [String] = []
-  /// The peers that are reachable, but whose firewall drops probes. Nil in a report from Warren 0.2.0.
-  package var droppingProbes: [String]?
+  /// The peers that are reachable, but whose firewall drops probes.
+  package var droppingProbes: [String] = []
 
   package init() {}
 

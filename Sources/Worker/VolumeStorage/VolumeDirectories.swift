@@ -14,7 +14,7 @@ import Foundation
 ///     GROUP.replica/  a standby of another node's volumes. See `ReplicaStore`, also for GROUP.sent and GROUP.verified
 ///     ID.filling      a marker that exists while an image's files are being copied into the volume
 ///
-/// `ID/` is created and removed by a single rename. Warren 0.2.0 ignores the names that it does not know.
+/// `ID/` is created and removed by a single rename.
 package struct VolumeDirectories: Sendable {
   package let root: String
   let notesRoot: String

@@ -92,7 +92,7 @@ import Testing
       "ControlServices", "Rebalance", "StartRun", "AttachRun", "EndRun", "StartRestore", "StartFailover",
       "Session", "Operate", "ServiceLogs", "Exec", "LoadImage", "PullImage", "ListImages", "PruneImages", "ListPeers",
       "ShareImage",
-      "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "MoveVolume", "ExportVolume", "ImportVolume",
+      "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "ExportVolume", "ImportVolume",
       "ListUsage", "MeasureDisks",
       "PutBackupDestination", "DeleteBackupDestination", "ListBackups", "ListBackupSnapshots", "RunBackup",
       "CheckBackups", "VerifyVolume", "RepairBackups", "PruneBackups",

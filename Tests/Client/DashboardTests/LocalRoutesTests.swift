@@ -3,6 +3,7 @@ import HTTPTypes
 import HummingbirdCore
 import Synchronization
 import Testing
+import WarrenProto
 
 @testable import Dashboard
 
@@ -33,8 +34,9 @@ private final class FakeBackend: DashboardBackend {
     _ method: HTTPRequest.Method, _ path: String, host: String? = "127.0.0.1:4000", origin: String? = nil,
     isReadOnly: Bool = false
   ) async throws -> (status: Int, headers: HTTPFields, body: String) {
+    let caller = Warren_V1_GetCallerResponse.with { $0.methods = Warren_V1_WarrenAPI.Method.descriptors.map(\.method) }
     let routes = LocalRoutes(
-      backend: backend, caller: DashboardCaller(nil, isReadOnly: isReadOnly), isReadOnly: isReadOnly)
+      backend: backend, caller: DashboardCaller(caller, isReadOnly: isReadOnly), isReadOnly: isReadOnly)
     var request = HTTPRequest(
       method: method, scheme: "http", authority: host, path: path.replacing("TOKEN", with: routes.token))
     request.headerFields[.origin] = origin

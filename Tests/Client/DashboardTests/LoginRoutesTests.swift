@@ -50,7 +50,7 @@ private struct Site: Sendable {
     change.spec.task.container.env = ["COLOUR=\(password)"]
     var request = Warren_V1_ApplyServicesRequest()
     request.stack = stack
-    request.changes = [change]
+    request.intent.services = [change]
     try await WarrenClient.connected(to: fixture.socketPath, patience: NetworkFixture.patience) { [request] client in
       _ = try await client.call { try await $0.applyServices(request) }
     }

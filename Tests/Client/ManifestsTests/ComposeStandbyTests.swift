@@ -70,7 +70,6 @@ import Testing
   func onlyAWrittenFalseAcceptsTheRisk(top: String, declines: Bool) throws {
     let spec = try Documents().stack("{\(top)services: {app: {image: app}}}").services[0].spec
     #expect(spec.declinesStandby(at: nil) == declines)
-    #expect(spec.requiredFeatureLevel < .survival)
   }
 
   @Test(arguments: [

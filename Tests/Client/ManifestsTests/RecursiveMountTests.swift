@@ -14,7 +14,6 @@ import Testing
   func theRecursiveMountOptionIsReadFromComposeAndTheCommandLine(given: String, stored: String) throws {
     let spec = try Documents().spec(file(given))
     #expect(spec.task.container.mounts.map(\.recursive) == [stored])
-    #expect((spec.requiredFeatureLevel == .dataRecords) == !stored.isEmpty)
     #expect(try MountText.parse("src=/a,dst=/b,readonly,bind-recursive=\(given)").recursive == stored)
   }
 

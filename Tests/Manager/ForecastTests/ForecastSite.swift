@@ -37,6 +37,15 @@ struct ForecastSite {
     try stacks.cluster.update { try $0.put(node) }
   }
 
+  /// Makes the node a worker of a release before the previous one.
+  mutating func outdate(_ id: NodeID) throws {
+    try change(id) { node in
+      node.roles = [.worker]
+      node.memberID = 0
+      node.description.featureLevel = .outdated
+    }
+  }
+
   mutating func deploy(_ services: ServiceSpec...) throws {
     let volumes = services.flatMap(\.task.namedVolumes).map(\.source)
     try stacks.deploy(.init(services: services, volumes: volumes))

@@ -52,6 +52,25 @@ struct LossForecastTests {
     #expect(site.inputs.stamp != stamp)
   }
 
+  @Test func nothingMovesOrFailsOverToAnOutdatedNode() throws {
+    var site = try ForecastSite(managers: ["n5"])
+    try site.change("n5") { $0.roles = [.manager] }
+    try site.deploy(ForecastSite.database(.auto))
+    let group = try site.copyStandby()
+    let standby = try #require(group.standbyNode)
+    try site.outdate(standby)
+    let reason = try #require(site.view.node(standby)?.outdatedReason)
+    let database = try site.effect(on: "db")
+    #expect(database.summary == "stops: data" && database.reason.contains(reason))
+
+    var pair = try ForecastSite(managers: ["n5"])
+    try pair.change("n5") { $0.roles = [.manager] }
+    try pair.outdate("n2")
+    try pair.deploy(ForecastSite.web())
+    let web = try pair.effect(on: "web")
+    #expect(web.outcome == .stops && web.advice == pair.view.node("n2")?.outdatedReason)
+  }
+
   @Test func aManualStandbyWaitsForAPerson() throws {
     var site = try ForecastSite()
     try site.deploy(ForecastSite.database(.manual))

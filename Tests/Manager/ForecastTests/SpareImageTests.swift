@@ -87,7 +87,7 @@ struct SpareImageTests {
     let changes: [(inout ClusterNode) -> Void] = [
       { $0.labels[ImageNeed.optOutLabel] = "false" }, { $0.diskPressure = "nearly full" },
       { $0.availability = .drain }, { $0.description.architecture = "arm64" },
-      { ($0.roles, $0.memberID, $0.description.featureLevel) = ([.worker], 0, .independence) },
+      { ($0.roles, $0.memberID, $0.description.featureLevel) = ([.worker], 0, .outdated) },
     ]
     for change in changes {
       var site = try site()
@@ -96,10 +96,13 @@ struct SpareImageTests {
     }
   }
 
-  @Test func nothingIsSentWhileAManagerIsOlderOrThePullPolicyIsNever() throws {
-    var mixed = try site()
-    try mixed.change("n2") { $0.description.featureLevel = .independence }
-    #expect(try spareNodes(mixed).isEmpty)
+  @Test func aCopyOnAnOutdatedNodeDoesNotCount() throws {
+    var site = try site()
+    try site.outdate("n2")
+    #expect(try spareNodes(site, beside: ["n1", "n2"]) == ["n5"])
+  }
+
+  @Test func nothingIsSentIfThePullPolicyIsNever() throws {
     let never = try site(isLoaded: false, ForecastSite.web { $0.task.container.options.pullPolicy = .never })
     #expect(try spareNodes(never).isEmpty)
   }

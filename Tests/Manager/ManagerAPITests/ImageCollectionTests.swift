@@ -17,7 +17,6 @@ import WarrenProto
   private func run(_ images: [String], _ body: @Sendable (APIFixture) async throws -> Void) async throws {
     try await APIFixture.run { fixture in
       try await fixture.addNode(APIFixture.nodeID)
-      try await changeNode(fixture) { $0.description.featureLevel = .current }
       for image in images.map(name) {
         let record = ImageRecord(reference: image, digests: ["d"], archiveBytes: 1)
         try await fixture.store.update { try ImageRecords.record(record, on: APIFixture.nodeID, in: &$0) }
@@ -85,9 +84,9 @@ import WarrenProto
     }
   }
 
-  @Test func `Images are not garbage-collected on a node that runs an older release`() async throws {
+  @Test func `Images are not garbage-collected on an outdated node`() async throws {
     try await run(["app:1", "app:2"]) { fixture in
-      try await changeNode(fixture) { $0.description.featureLevel = .availability }
+      try await changeNode(fixture) { $0.description.featureLevel = .outdated }
       try await deploy(["app:1"], fixture)
       try await deploy(["app:2"], fixture)
       #expect(present(fixture).count == 2)

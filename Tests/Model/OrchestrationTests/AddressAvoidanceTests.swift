@@ -5,7 +5,6 @@ import Testing
 @Suite struct AddressAvoidanceTests {
   private func node(using hosts: String...) -> ClusterNode {
     var node = ClusterNode(id: "n", roles: [.manager, .worker], description: NodeDescription(hostname: "n"))
-    node.description.featureLevel = .current
     node.description.underlay = Underlay(publicKey: [])
     node.description.underlay?.remoteHosts = hosts.compactMap { IPv4Address($0) }
     return node

@@ -3,6 +3,7 @@ import ClusterSecurity
 import Foundation
 import TestKit
 import Testing
+import WorkerTestKit
 
 @testable import CommandKit
 @testable import NodeDaemon

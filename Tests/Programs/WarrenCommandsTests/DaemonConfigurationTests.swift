@@ -35,6 +35,11 @@ import Testing
     #expect(!configuration.canYield(.raft) && configuration.canYield(.api))
   }
 
+  @Test func `Stored settings with the CNI paths of an earlier release can be read`() throws {
+    let stored = Data(#"{"cniPaths": ["/opt/cni/bin"], "bridge": "br0"}"#.utf8)
+    #expect(try JSONDecoder().decode(DaemonSettings.self, from: stored) == DaemonSettings(bridge: "br0"))
+  }
+
   @Test func `Metrics can be switched off`() throws {
     #expect(try configuration(DaemonSettings(metricsAddress: "off")).metricsAddress == nil)
   }

@@ -23,10 +23,10 @@ import Testing
     return spec.task.memberships.map(\.name)
   }
 
-  @Test func theBridgeAndHostNetworkModesWorkWithOlderNodes() async throws {
+  @Test func bridgeIsTheDefaultNetworkAndHostIsAMode() async throws {
     #expect(try await create("--network", "bridge") == create())
     let host = try await create("--network", "host").task
-    #expect(host.network == .host && host.requiredFeatureLevel == .base)
+    #expect(host.network == .host)
   }
 
   @Test func aServiceUpdateAddsAndRemovesNetworksButNotTheLastOne() async throws {

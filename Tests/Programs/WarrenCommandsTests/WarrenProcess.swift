@@ -1,6 +1,7 @@
 import Foundation
 import TestKit
 import Testing
+import WorkerTestKit
 
 /// Runs the built `warren` binary, which lies beside the test bundle.
 struct WarrenProcess {
@@ -12,15 +13,9 @@ struct WarrenProcess {
 
   static var binary: URL {
     get throws {
-      let folders = [Bundle.main.bundleURL, Bundle.main.executableURL?.deletingLastPathComponent()].compactMap { $0 }
-      let found = (folders + folders.map { $0.deletingLastPathComponent() }).map { $0.appendingPathComponent("warren") }
-        .first { FileManager.default.isExecutableFile(atPath: $0.path) }
-      let built = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent(
-        "../../../.build/debug/warren"
-      ).standardized
-      return try #require(
-        found ?? (FileManager.default.isExecutableFile(atPath: built.path) ? built : nil),
-        "the warren binary is not built")
+      let path = BuiltProgram.path("warren")
+      try #require(FileManager.default.isExecutableFile(atPath: path), "the warren binary is not built")
+      return URL(fileURLWithPath: path)
     }
   }
 

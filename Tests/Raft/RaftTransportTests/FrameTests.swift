@@ -1,9 +1,10 @@
 import NIOCore
 import Raft
-import RaftTransport
 import SwiftProtobuf
 import TestKit
 import Testing
+
+@testable import RaftTransport
 
 @Suite struct FrameTests {
   @Test func everyFrameRoundTripsThroughItsEncoding() throws {
@@ -47,6 +48,14 @@ import Testing
     for purpose in Purpose.allCases {
       #expect(Warren_Raft_V1_Purpose(rawValue: purpose.rawValue).map { "\($0)" } == "\(purpose)")
     }
+  }
+
+  /// Warren 0.8.0 sends no status to a peer that does not ask for it.
+  @Test func aHelloAsksForThePeersStatus() throws {
+    var buffer = ByteBuffer()
+    try Frame.hello(Hello(cluster: "cluster", from: 1, to: 2, purpose: .control)).write(to: &buffer)
+    let head = Array(buffer.readableBytesView.dropFirst(8))
+    #expect(try Warren_Raft_V1_Frame(serializedBytes: head).hello.takesStatus)
   }
 
   @Test func framesAreReassembledFromArbitraryPieces() throws {

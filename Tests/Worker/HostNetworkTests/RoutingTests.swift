@@ -211,7 +211,7 @@ import Testing
     router.observe(["n1": PeerHealth(serving: [], tasks: PeerTasks())])
     #expect(backends() == [])
     router.observe(["n1": PeerHealth(serving: [])])
-    #expect(backends() == [Self.address(1)], "0.2.0 does not say what drains")
+    #expect(backends() == [Self.address(1)], "the peer has not said yet what drains")
   }
 
   @Test mutating func aTaskThatTheManagerReportsAsServingGetsTrafficBeforeItsNodeConfirmsThat() {

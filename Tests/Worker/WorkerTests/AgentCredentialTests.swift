@@ -38,9 +38,8 @@ import Testing
     }
   }
 
-  /// A task that is recovered from its container is always sealed, even under a 0.2.0 manager, which sends its
-  /// credentials in the binding and not as a secret.
-  @Test(arguments: [true, false]) func aTaskWaitsForItsSealedVolumeCredentials(fromOlderManager: Bool) async throws {
+  /// A task that is recovered from its container is always sealed.
+  @Test func aTaskWaitsForItsSealedVolumeCredentials() async throws {
     let secrets = SecretReconciler(directory: "/tmp/warren-unused-\(UUID())", logger: Logger(label: "test"))
     let task = withVolume(.sample(), sealed: true)
     let (reasons, report) = AsyncStream.makeStream(of: String.self)
@@ -48,8 +47,7 @@ import Testing
     let reason = await reasons.first { _ in true }
     #expect(reason?.hasPrefix("waiting for a manager to send the credentials of volume docs;") == true)
     let secret = NodeSecret(id: task.volumes[0].credentialsID, name: "docs", data: options.encoded)
-    await secrets.take(
-      fromOlderManager ? .complete([withVolume(task, sealed: false)]) : .complete([task], secrets: [secret]))
+    await secrets.take(.complete([task], secrets: [secret]))
     #expect(try await inputs.volumeOptions == ["v": options])
   }
 }

@@ -3,6 +3,7 @@ import Foundation
 import Logging
 import TestKit
 import Testing
+import WorkerTestKit
 
 @testable import Worker
 

@@ -1,6 +1,7 @@
 import ClusterModel
 import TestKit
 import Testing
+import WorkerTestKit
 
 @testable import Worker
 

@@ -4,6 +4,7 @@ import Foundation
 import HostNetwork
 import TestKit
 import Testing
+import WorkerTestKit
 
 @testable import Worker
 

@@ -1,5 +1,5 @@
 import ClusterModel
-import TestKit
+import WorkerTestKit
 
 @testable import Worker
 

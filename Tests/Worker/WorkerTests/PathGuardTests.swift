@@ -3,6 +3,7 @@ import Foundation
 import TestKit
 import Testing
 import VolumeStorage
+import WorkerTestKit
 
 @testable import Worker
 

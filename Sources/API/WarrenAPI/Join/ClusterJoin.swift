@@ -30,7 +30,7 @@ package struct ClusterJoin: Sendable {
     package var node: NodeID
     package var apiAddress: String
     package var raftAddress: String
-    /// The manager's Raft member id; 0 if its version predates member ids.
+    /// The manager's Raft member id.
     package var memberID: UInt64 = 0
   }
 

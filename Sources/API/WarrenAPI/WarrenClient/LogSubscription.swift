@@ -33,10 +33,6 @@ package struct LogSubscription: Sendable {
       let begun = ContinuousClock.now
       do {
         return try await connect { try await stream(request, $0, options) }
-      } catch let error as WarrenError where error.code == .permissionDenied && request.acceptsBatches {
-        // An older manager refuses a field that it does not know, except from an administrator.
-        request.acceptsBatches = false
-        request.skippedTasks = []
       } catch let error where request.follow && Self.isUnavailable(error) {
         guard let heard = position.heard, ContinuousClock.now - heard < Self.reconnectTimeout else { throw error }
         // If the stream failed right after it opened, the daemon is up and one task's log is unreachable. Keep
@@ -52,10 +48,8 @@ package struct LogSubscription: Sendable {
   private func stream(
     _ request: Warren_V1_ServiceLogsRequest, _ client: WarrenClient, _ options: CallOptions
   ) async throws {
-    var request = position.resumed(request)
-    // A manager that refuses batches is too old for this field too. It sends the printed lines again.
-    if !request.acceptsBatches { request.taskSince = [:] }
-    try await client.stream { [request] stub in
+    let request = position.resumed(request)
+    try await client.stream { stub in
       try await stub.serviceLogs(request, options: options) { response in
         // The reconnect timeout counts from the last contact, so record that contact when the stream ends.
         defer { if case .success = response.accepted { position.hear() } }

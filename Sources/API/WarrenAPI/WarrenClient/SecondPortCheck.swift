@@ -11,11 +11,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     request.nodeID = node.rawValue
     request.port = port.wire
     do { _ = try await checkSecondPort(request, options: options) } catch let error as RPCError {
-      guard error.code == .unimplemented else { throw WarrenError(error) }
-      throw WarrenError(
-        .failedPrecondition,
-        "Warren cannot yield port \(port.firstListener.displayText): older versions do not know its second port; "
-          + "upgrade the managers, or publish another port")
+      throw WarrenError(error)
     }
   }
 }

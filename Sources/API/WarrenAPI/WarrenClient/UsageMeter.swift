@@ -81,15 +81,13 @@ package struct UsageMeter {
 
 extension WarrenClient {
   package func usage(_ options: CallOptions) async throws -> Warren_V1_ListUsageResponse {
-    try await call(needing: .stacks) { try await $0.listUsage(Warren_V1_ListUsageRequest(), options: options) }
+    try await call { try await $0.listUsage(Warren_V1_ListUsageRequest(), options: options) }
   }
 
   /// - Parameter services: the services to report. If empty, all services and all nodes are reported.
   package func usageHistory(
     since: Timestamp, points: Int, of services: [String], on node: String = "", _ options: CallOptions
   ) async throws -> Warren_V1_ListUsageResponse {
-    // An older manager would ignore `since`, and answer with the current usage.
-    try await require(.operability, options)
     let request = Warren_V1_ListUsageRequest.with {
       $0.since = since.wire
       $0.points = UInt32(clamping: points)

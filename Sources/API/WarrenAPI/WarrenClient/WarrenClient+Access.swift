@@ -5,16 +5,14 @@ package import WarrenProto
 extension WarrenClient {
   package func allContexts(_ options: CallOptions) async throws -> [Warren_V1_IssuedContext] {
     try await allItems(of: \.contexts, next: \.nextPageToken) { page in
-      try await call(needing: .verification) { try await $0.listContexts(.with { $0.page = page }, options: options) }
+      try await call { try await $0.listContexts(.with { $0.page = page }, options: options) }
     }
   }
 
   package func invite(
     _ request: Warren_V1_InviteRequest, _ options: CallOptions
   ) async throws -> Warren_V1_InviteResponse {
-    // An older manager would ignore the field.
-    if request.hasValidity { try await require(.independence, options) }
-    return try await call(needing: .operability) { try await $0.invite(request, options: options) }
+    try await call { try await $0.invite(request, options: options) }
   }
 
   /// Returns the caller's identity and permissions. Works without a quorum.
@@ -28,7 +26,7 @@ extension WarrenClient {
     var request = request
     return try await allItems(of: \.records, next: \.nextPageToken) { page in
       request.page = page
-      return try await call(needing: .verification) { try await $0.listAudit(request, options: options) }
+      return try await call { try await $0.listAudit(request, options: options) }
     }
   }
 }

@@ -4,7 +4,7 @@ package import WarrenProto
 
 extension WarrenClient {
   package func backups(_ options: CallOptions) async throws -> [Warren_V1_BackupStatus] {
-    try await call(needing: .safeguards) { try await $0.listBackups(.init(), options: options) }.destinations
+    try await call { try await $0.listBackups(.init(), options: options) }.destinations
   }
 
   package func put(
@@ -15,9 +15,6 @@ extension WarrenClient {
     var options = options
     // The manager runs restic several times, which may exceed the default timeout of a unary call.
     options.timeout = options.timeout ?? .seconds(600)
-    // An older manager would ignore these fields.
-    let isNew = request.hasVerifyEvery || request.hasDrillSchedule || request.hasBandwidth
-    if isNew || !request.access.caCertificates.isEmpty { try await require(.verification, options) }
-    return try await call(needing: .safeguards) { try await $0.putBackupDestination(request, options: options) }
+    return try await call { try await $0.putBackupDestination(request, options: options) }
   }
 }

@@ -8,6 +8,6 @@ extension WarrenClient {
     var request = query.wire
     request.node = node ?? ""
     let options = CallOptions.limited(to: query.timeLimit + .seconds(60))
-    return try await call(needing: .operability) { try await $0.measureDisks(request, options: options).reports }
+    return try await call { try await $0.measureDisks(request, options: options).reports }
   }
 }

@@ -11,7 +11,7 @@ extension WarrenClient {
       $0.drain = isDrain
       $0.onlyHarm = onlyHarm
     }
-    return try await call(needing: .survival) { try await $0.forecastLoss(request, options: options) }
+    return try await call { try await $0.forecastLoss(request, options: options) }
   }
 }
 

@@ -8,7 +8,7 @@ extension WarrenClient {
     var request = Warren_V1_GetIngressRequest()
     var hosts: [Warren_V1_IngressHost] = []
     while true {
-      var page = try await call(needing: .availability) { try await $0.getIngress(request, options: options) }
+      var page = try await call { try await $0.getIngress(request, options: options) }
       hosts += page.hosts
       request.page.token = page.nextPageToken
       guard page.nextPageToken.isEmpty else { continue }

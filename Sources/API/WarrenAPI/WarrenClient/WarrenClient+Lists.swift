@@ -20,14 +20,14 @@ extension WarrenClient {
 
   /// All services, or those of one stack, sorted by name.
   package func allServices(stack: String? = nil, _ options: CallOptions) async throws -> [Warren_V1_Service] {
+    // The manager would take an empty name for all stacks.
+    if stack == "" { return [] }
     var request = Warren_V1_ListServicesRequest()
     request.stack = stack ?? ""
-    let services = try await allItems(of: \.services, next: \.nextPageToken) { page in
+    return try await allItems(of: \.services, next: \.nextPageToken) { page in
       request.page = page
       return try await call { try await $0.listServices(request, options: options) }
-    }
-    // Filter here too, since an older manager lists every stack.
-    return services.filter { stack == nil || $0.stack == stack }.sorted { $0.spec.name < $1.spec.name }
+    }.sorted { $0.spec.name < $1.spec.name }
   }
 
   /// All tasks of a service (id or name; empty for every service), sorted by service and slot, newest first.

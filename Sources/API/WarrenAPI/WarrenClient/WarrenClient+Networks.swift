@@ -4,7 +4,7 @@ package import WarrenProto
 
 extension WarrenClient {
   package func network(_ name: String, _ options: CallOptions) async throws -> Warren_V1_Network {
-    try await call(needing: .networks) { try await $0.getNetwork(.with { $0.name = name }, options: options) }.network
+    try await call { try await $0.getNetwork(.with { $0.name = name }, options: options) }.network
   }
 
   package func deleteNetwork(_ network: Warren_V1_Network, _ options: CallOptions) async throws
@@ -20,7 +20,7 @@ extension WarrenClient {
   /// All networks, sorted by name.
   package func allNetworks(_ options: CallOptions) async throws -> [Warren_V1_Network] {
     try await allItems(of: \.networks, next: \.nextPageToken) { page in
-      try await call(needing: .networks) { try await $0.listNetworks(.with { $0.page = page }, options: options) }
+      try await call { try await $0.listNetworks(.with { $0.page = page }, options: options) }
     }.sorted(on: \.name)
   }
 }

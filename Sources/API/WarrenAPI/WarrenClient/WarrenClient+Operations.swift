@@ -3,7 +3,7 @@ package import GRPCCore
 import SwiftProtobuf
 package import WarrenProto
 
-/// These calls start or inspect multi-step operations. They throw `managersTooOld` if a manager lacks that feature.
+/// These calls start or inspect multi-step operations.
 extension WarrenClient {
   package func deleteStacks(
     _ names: [String], withVolumes: Bool, now: Bool = false, isDown: Bool = false, _ options: CallOptions
@@ -15,7 +15,7 @@ extension WarrenClient {
       $0.down = isDown
       $0.requestID = newRequestID()
     }
-    return try await call(needing: .operations) { try await $0.deleteStacks(request, options: options) }.operations
+    return try await call { try await $0.deleteStacks(request, options: options) }.operations
   }
 
   /// - Parameter node: the node to move the volume to. If empty, the leader chooses a node.
@@ -27,7 +27,7 @@ extension WarrenClient {
       $0.nodeID = node
       $0.requestID = newRequestID()
     }
-    return try await call(needing: .operations) { try await $0.startVolumeMove(request, options: options) }.operation
+    return try await call { try await $0.startVolumeMove(request, options: options) }.operation
   }
 
   /// - Parameter confirmed: pass nil for a dry run, which returns the planned failover. Once the user has confirmed
@@ -41,7 +41,7 @@ extension WarrenClient {
       if let confirmed { $0.failover = confirmed }
       $0.requestID = newRequestID()
     }
-    return try await call(needing: .availability) { try await $0.startFailover(request, options: options) }
+    return try await call { try await $0.startFailover(request, options: options) }
   }
 
   package func startDrain(
@@ -52,7 +52,7 @@ extension WarrenClient {
       $0.drainGrace = grace.wire
       $0.requestID = newRequestID()
     }
-    return try await call(needing: .operations) { try await $0.startDrain(request, options: options) }.operation
+    return try await call { try await $0.startDrain(request, options: options) }.operation
   }
 
   package func startUpdate(
@@ -60,7 +60,7 @@ extension WarrenClient {
   ) async throws -> Warren_V1_Operation {
     var request = request
     request.requestID = newRequestID()
-    return try await call(needing: .resilience) { try await $0.startUpdate(request, options: options) }.operation
+    return try await call { try await $0.startUpdate(request, options: options) }.operation
   }
 
   /// - Parameter wait: how long the manager may wait for the operation to finish before it answers.
@@ -71,12 +71,11 @@ extension WarrenClient {
       $0.id = id
       if let wait { $0.wait = wait.wire }
     }
-    return try await call(needing: .operations) { try await $0.getOperation(request, options: options) }.operation
+    return try await call { try await $0.getOperation(request, options: options) }.operation
   }
 
   package func cancelOperation(_ id: String, _ options: CallOptions) async throws -> Warren_V1_Operation {
-    try await call(needing: .operations) { try await $0.cancelOperation(.with { $0.id = id }, options: options) }
-      .operation
+    try await call { try await $0.cancelOperation(.with { $0.id = id }, options: options) }.operation
   }
 
   /// All operations, newest first.
@@ -85,7 +84,7 @@ extension WarrenClient {
     request.featureLevel = FeatureLevel.current.rawValue
     return try await allItems(of: \.operations, next: \.nextPageToken) { page in
       request.page = page
-      return try await call(needing: .operations) { try await $0.listOperations(request, options: options) }
+      return try await call { try await $0.listOperations(request, options: options) }
     }.sorted { Timestamp(wire: $0.meta.createdAt) > Timestamp(wire: $1.meta.createdAt) }
   }
 }

@@ -12,8 +12,6 @@ extension WarrenClient {
       $0.dryRun = isDryRun
       $0.requestID = newRequestID()
     }
-    // An older leader would ignore the field.
-    if restore.isPartial { try await require(.resilience, options) }
-    return try await call(needing: .safeguards) { try await $0.startRestore(request, options: options) }
+    return try await call { try await $0.startRestore(request, options: options) }
   }
 }

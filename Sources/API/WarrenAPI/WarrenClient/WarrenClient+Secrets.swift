@@ -3,23 +3,10 @@ package import GRPCCore
 package import WarrenProto
 
 extension WarrenClient {
-  /// Makes a call that only managers at feature level `level` or later support. If the call fails as unimplemented, the
-  /// error lists the managers that need an upgrade.
-  package func call<Result: Sendable>(needing level: FeatureLevel, _ body: (Stub) async throws -> Result) async throws
-    -> Result
-  {
-    do { return try await call(body) } catch let error as WarrenError where error.code == .unimplemented {
-      try await require(level, .defaults)
-      throw error
-    }
-  }
-
   package func secret(
     _ kind: ClusterSecret.Kind, _ name: String, _ options: CallOptions
   ) async throws -> Warren_V1_GetSecretByNameResponse {
-    try await call(needing: .secrets) {
-      try await $0.getSecretByName(.with { ($0.kind, $0.name) = (kind.wire, name) }, options: options)
-    }
+    try await call { try await $0.getSecretByName(.with { ($0.kind, $0.name) = (kind.wire, name) }, options: options) }
   }
 
   /// All secrets of this kind, sorted by name.
@@ -27,7 +14,7 @@ extension WarrenClient {
     var request = Warren_V1_ListSecretsRequest.with { $0.kind = kind.wire }
     return try await allItems(of: \.secrets, next: \.nextPageToken) { page in
       request.page = page
-      return try await call(needing: .secrets) { try await $0.listSecrets(request, options: options) }
+      return try await call { try await $0.listSecrets(request, options: options) }
     }.sorted(on: \.name)
   }
 
@@ -39,11 +26,11 @@ extension WarrenClient {
       $0.id = name
       $0.requestID = newRequestID()
     }
-    return try await call(needing: .secrets) { try await $0.deleteSecret(request, options: options) }
+    return try await call { try await $0.deleteSecret(request, options: options) }
   }
 
   /// Returns the spec with each unversioned secret reference set to the secret's current version, as a manager would
-  /// store it. Throws if the spec has such a reference and the manager is too old to support secrets.
+  /// store it.
   package func pinningSecrets(of spec: ServiceSpec, _ options: CallOptions) async throws -> ServiceSpec {
     var current: [ClusterSecret.Kind: [String: ClusterSecret]] = [:]
     for (use, reference) in spec.task.container.secretReferences where !reference.isPinned {

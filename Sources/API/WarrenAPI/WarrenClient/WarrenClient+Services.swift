@@ -43,8 +43,7 @@ extension WarrenClient {
       $0.signal = signal
       $0.requestID = newRequestID()
     }
-    if !signal.isEmpty || !stack.isEmpty { try await require(.independence, options) }
-    return try await call(needing: .commands) { try await $0.controlServices(request, options: options) }.services
+    return try await call { try await $0.controlServices(request, options: options) }.services
   }
 
   package func scaleService(

@@ -13,7 +13,7 @@ extension WarrenClient {
   }
 
   package func stack(_ name: String, _ options: CallOptions) async throws -> Warren_V1_GetStackResponse {
-    try await call(needing: .operations) { try await $0.getStack(.with { $0.name = name }, options: options) }
+    try await call { try await $0.getStack(.with { $0.name = name }, options: options) }
   }
 
   /// - Parameters:
@@ -29,7 +29,7 @@ extension WarrenClient {
       $0.to = deploy ?? 0
       $0.requestID = newRequestID()
     }
-    return try await call(needing: .operations) { try await $0.rollBackStack(request, options: options) }
+    return try await call { try await $0.rollBackStack(request, options: options) }
   }
 
   /// - Throws: `notFound` if the stack has no services.

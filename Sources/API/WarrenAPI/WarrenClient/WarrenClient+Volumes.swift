@@ -1,11 +1,10 @@
-package import ClusterModel
+import ClusterModel
 package import GRPCCore
 package import WarrenProto
 
 extension WarrenClient {
   package func volume(_ name: String, _ options: CallOptions) async throws -> Warren_V1_Volume {
-    try await call(needing: .volumes) { try await $0.getVolumeByName(.with { $0.name = name }, options: options) }
-      .volume
+    try await call { try await $0.getVolumeByName(.with { $0.name = name }, options: options) }.volume
   }
 
   /// All volumes, sorted by name.
@@ -24,12 +23,10 @@ extension WarrenClient {
     return try await allPages(of: request, options)
   }
 
-  /// Returns the deleted volumes that nodes still keep in their trash, sorted by name. Throws if a manager is too old
-  /// for this request, because that manager would list the live volumes instead.
+  /// Returns the deleted volumes that nodes still keep in their trash, sorted by name.
   package func deletedVolumes(
     sizes: Bool = false, _ options: CallOptions
   ) async throws -> Warren_V1_ListVolumesResponse {
-    try await require(.dataRecords, options)
     let request = Warren_V1_ListVolumesRequest.with {
       $0.deleted = true
       $0.sizes = sizes
@@ -43,22 +40,11 @@ extension WarrenClient {
     var request = request
     var all = Warren_V1_ListVolumesResponse()
     repeat {
-      let page = try await call(needing: .volumes) { try await $0.listVolumes(request, options: options) }
+      let page = try await call { try await $0.listVolumes(request, options: options) }
       (all.volumes, all.notes, request.page.token) = (all.volumes + page.volumes, page.notes, page.nextPageToken)
     } while !request.page.token.isEmpty
     all.volumes.sort { ($0.name, $0.id) < ($1.name, $1.id) }
     return all
-  }
-
-  /// All volumes, or none if the manager is too old to have volumes.
-  package func volumesIfAny(
-    paths: Bool = false, project: String? = nil, _ options: CallOptions
-  ) async throws -> [Warren_V1_Volume] {
-    do { return try await allVolumes(paths: paths, project: project, options).volumes } catch let error as WarrenError
-      where [.unimplemented, .failedPrecondition].contains(error.code)
-    {
-      return []
-    }
   }
 
   /// - Parameter now: whether to delete the data at once, bypassing the trash.
@@ -73,11 +59,5 @@ extension WarrenClient {
       $0.requestID = newRequestID()
     }
     return try await call { try await $0.deleteVolume(request, options: options) }
-  }
-
-  /// Throws unless all managers have this feature level. Call this before sending a field that older managers would
-  /// ignore.
-  package func require(_ level: FeatureLevel, _ options: CallOptions) async throws {
-    try level.require(ofManagersAmong: await clusterNodes(options))
   }
 }

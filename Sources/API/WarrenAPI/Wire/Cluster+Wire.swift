@@ -22,8 +22,9 @@ extension Cluster {
     // Refuse a cluster that uses newer features. This manager would drop unknown fields when it applied the Raft log.
     if featureLevel > .current {
       throw WarrenError(
-        .invalidArgument, "the cluster uses \(featureLevel.features), which this version lacks; upgrade Warren here")
+        .invalidArgument, "the cluster uses features of a later release; upgrade Warren here")
     }
+    lastMigration = wire.lastMigration
     if !wire.range.isEmpty { range = try ClusterRange(wire.range) }
     if !wire.requestedRange.isEmpty { requestedRange = try ClusterRange(wire.requestedRange) }
     verifiesData = wire.verifiesData
@@ -62,6 +63,7 @@ extension Cluster {
     }
     if let restoration { (message.restoredFrom, message.restoredAt) = (restoration.from.wire, restoration.at.wire) }
     message.featureLevel = featureLevel.rawValue
+    message.lastMigration = lastMigration
     message.range = range?.description ?? ""
     message.requestedRange = requestedRange?.description ?? ""
     message.verifiesData = verifiesData

@@ -166,16 +166,13 @@ extension NodeData.PathState {
 
 extension VolumeImport {
   package init(wire: Warren_V1_VolumeOperation) {
-    // A 0.2.0 manager does not send the `record` field, so fall back to the `dataID` and `name` fields.
-    self.init(wire.hasRecord ? VolumeCopy(wire: wire.record) : VolumeCopy(dataID: wire.dataID, name: wire.name))
+    self.init(VolumeCopy(wire: wire.record))
     stripComponents = Int(wire.stripComponents)
     replaces = wire.replaces.isEmpty ? nil : wire.replaces
   }
 
   package var wire: Warren_V1_VolumeOperation {
     .with {
-      $0.dataID = volume.dataID
-      $0.name = volume.name
       $0.record = volume.wire
       $0.stripComponents = UInt32(clamping: stripComponents)
       $0.replaces = replaces ?? ""

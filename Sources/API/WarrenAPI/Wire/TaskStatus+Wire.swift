@@ -45,8 +45,7 @@ extension TaskStatus {
       if let health { $0.health = health.wire }
       if let imageCheck { $0.imageCheck = imageCheck.wire }
       $0.standby = isStandby
-      // The digest of an image that was loaded from an archive goes in its own field. An older leader assumes that
-      // `image_digest` is in a registry, and would tell other nodes to pull it.
+      // The digest of an image that was loaded from an archive goes in its own field, because no registry has it.
       if isImageLoaded { $0.loadedDigest = imageDigest } else { $0.imageDigest = imageDigest }
       $0.mountedVolumes = hasMountedVolumes
       $0.anonymousVolumes = anonymousVolumes

@@ -8,7 +8,7 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
-/// Issued contexts, and the audit log. All of it needs feature level 11.
+/// Issued contexts, and the audit log.
 
 #if canImport(FoundationEssentials)
 package import FoundationEssentials
@@ -193,7 +193,7 @@ package nonisolated struct Warren_V1_IssuedContext: @unchecked Sendable {
   /// Clears the value of `revokedAt`. Subsequent reads from it will return its default value.
   package mutating func clearRevokedAt() {_uniqueStorage()._revokedAt = nil}
 
-  /// a login of the dashboard; needs feature level 13
+  /// a login of the dashboard
   package var browser: Bool {
     get {_storage._browser}
     set {_uniqueStorage()._browser = newValue}

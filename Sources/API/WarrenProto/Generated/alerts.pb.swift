@@ -76,7 +76,7 @@ package nonisolated enum Warren_V1_AlertFormat: SwiftProtobuf.Enum, Swift.CaseIt
   /// a GET request every minute, and no conditions
   case heartbeat // = 5
 
-  /// of an smtp or smtps URL; needs feature level 11
+  /// of an smtp or smtps URL
   case email // = 6
   case UNRECOGNIZED(Int)
 

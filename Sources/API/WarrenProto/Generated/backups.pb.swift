@@ -92,7 +92,7 @@ package nonisolated struct Warren_V1_BackupDestination: @unchecked Sendable {
     set {_uniqueStorage()._sealedCredentials = newValue}
   }
 
-  /// These need feature level 11.
+  /// the time in which checks read all data; absent = 30 days, zero = never
   package var verifyEvery: SwiftProtobuf.Google_Protobuf_Duration {
     get {_storage._verifyEvery ?? SwiftProtobuf.Google_Protobuf_Duration()}
     set {_uniqueStorage()._verifyEvery = newValue}
@@ -829,7 +829,7 @@ package nonisolated struct Warren_V1_RepairBackupsRequest: Sendable {
 
   package var destination: String = String()
 
-  /// only reports the changes. Needs feature level 12: an older leader would ignore it.
+  /// only reports the changes.
   package var dryRun: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -141,7 +141,7 @@ package nonisolated struct Warren_V1_Cluster: @unchecked Sendable {
   /// Clears the value of `restoredAt`. Subsequent reads from it will return its default value.
   package mutating func clearRestoredAt() {_uniqueStorage()._restoredAt = nil}
 
-  /// The highest feature level that anything stored has needed. Every manager has at least this level.
+  /// The feature level that a release needs to open the store. Every manager has at least this level.
   package var featureLevel: UInt32 {
     get {_storage._featureLevel}
     set {_uniqueStorage()._featureLevel = newValue}
@@ -180,7 +180,12 @@ package nonisolated struct Warren_V1_Cluster: @unchecked Sendable {
   /// Clears the value of `dataRecovery`. Subsequent reads from it will return its default value.
   package mutating func clearDataRecovery() {_uniqueStorage()._dataRecovery = nil}
 
-  /// Needs feature level 9.
+  /// The number of the last migration that the stored data has been through.
+  package var lastMigration: UInt32 {
+    get {_storage._lastMigration}
+    set {_uniqueStorage()._lastMigration = newValue}
+  }
+
   package var silences: [Warren_V1_AlertSilence] {
     get {_storage._silences}
     set {_uniqueStorage()._silences = newValue}
@@ -191,7 +196,7 @@ package nonisolated struct Warren_V1_Cluster: @unchecked Sendable {
     set {_uniqueStorage()._contexts = newValue}
   }
 
-  /// Absent while the ingress is off. Needs feature level 10.
+  /// Absent while the ingress is off.
   package var ingress: Warren_V1_IngressSettings {
     get {_storage._ingress ?? Warren_V1_IngressSettings()}
     set {_uniqueStorage()._ingress = newValue}
@@ -207,7 +212,6 @@ package nonisolated struct Warren_V1_Cluster: @unchecked Sendable {
     set {_uniqueStorage()._hostClaims = newValue}
   }
 
-  /// needs feature level 11
   package var privateAuthority: Warren_V1_PrivateAuthority {
     get {_storage._privateAuthority ?? Warren_V1_PrivateAuthority()}
     set {_uniqueStorage()._privateAuthority = newValue}
@@ -217,7 +221,7 @@ package nonisolated struct Warren_V1_Cluster: @unchecked Sendable {
   /// Clears the value of `privateAuthority`. Subsequent reads from it will return its default value.
   package mutating func clearPrivateAuthority() {_uniqueStorage()._privateAuthority = nil}
 
-  /// absent while it is off; needs feature level 13
+  /// absent while it is off
   package var dashboard: Warren_V1_DashboardSettings {
     get {_storage._dashboard ?? Warren_V1_DashboardSettings()}
     set {_uniqueStorage()._dashboard = newValue}
@@ -908,7 +912,7 @@ nonisolated extension Warren_V1_Suffrage: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Cluster"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{3}data_recovery\0\u{2}\u{18}silences\0\u{1}contexts\0\u{2}c\u{1}ingress\0\u{3}host_claims\0\u{3}private_authority\0\u{1}dashboard\0\u{3}disabled_dashboard\0\u{3}no_automatic_rebalance\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{3}data_recovery\0\u{3}last_migration\0\u{2}\u{17}silences\0\u{1}contexts\0\u{2}c\u{1}ingress\0\u{3}host_claims\0\u{3}private_authority\0\u{1}dashboard\0\u{3}disabled_dashboard\0\u{3}no_automatic_rebalance\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -927,6 +931,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
     var _verifiesData: Bool = false
     var _discardedVolumes: Dictionary<String,SwiftProtobuf.Google_Protobuf_Timestamp> = [:]
     var _dataRecovery: Warren_V1_DataRecovery? = nil
+    var _lastMigration: UInt32 = 0
     var _silences: [Warren_V1_AlertSilence] = []
     var _contexts: [Warren_V1_ContextRecord] = []
     var _ingress: Warren_V1_IngressSettings? = nil
@@ -961,6 +966,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       _verifiesData = source._verifiesData
       _discardedVolumes = source._discardedVolumes
       _dataRecovery = source._dataRecovery
+      _lastMigration = source._lastMigration
       _silences = source._silences
       _contexts = source._contexts
       _ingress = source._ingress
@@ -1003,6 +1009,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._verifiesData) }()
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.Google_Protobuf_Timestamp>.self, value: &_storage._discardedVolumes) }()
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._dataRecovery) }()
+        case 17: try { try decoder.decodeSingularUInt32Field(value: &_storage._lastMigration) }()
         case 40: try { try decoder.decodeRepeatedMessageField(value: &_storage._silences) }()
         case 41: try { try decoder.decodeRepeatedMessageField(value: &_storage._contexts) }()
         case 140: try { try decoder.decodeSingularMessageField(value: &_storage._ingress) }()
@@ -1071,6 +1078,9 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._dataRecovery {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
       } }()
+      if _storage._lastMigration != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._lastMigration, fieldNumber: 17)
+      }
       if !_storage._silences.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._silences, fieldNumber: 40)
       }
@@ -1120,6 +1130,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._verifiesData != rhs_storage._verifiesData {return false}
         if _storage._discardedVolumes != rhs_storage._discardedVolumes {return false}
         if _storage._dataRecovery != rhs_storage._dataRecovery {return false}
+        if _storage._lastMigration != rhs_storage._lastMigration {return false}
         if _storage._silences != rhs_storage._silences {return false}
         if _storage._contexts != rhs_storage._contexts {return false}
         if _storage._ingress != rhs_storage._ingress {return false}

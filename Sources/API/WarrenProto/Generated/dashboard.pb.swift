@@ -8,7 +8,7 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
-/// The dashboard that managers serve, and the logins of browsers. All of it needs feature level 13.
+/// The dashboard that managers serve, and the logins of browsers.
 
 #if canImport(FoundationEssentials)
 package import FoundationEssentials
@@ -211,7 +211,7 @@ package nonisolated struct Warren_V1_InviteRequest: Sendable {
   /// of a deployer
   package var stacks: [String] = []
 
-  /// of the login; absent = a year; needs feature level 14
+  /// of the login; absent = a year
   package var validity: SwiftProtobuf.Google_Protobuf_Duration {
     get {_validity ?? SwiftProtobuf.Google_Protobuf_Duration()}
     set {_validity = newValue}

@@ -8,7 +8,7 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
-/// Deploys from a git checkout on a node. All of this needs feature level 14, or 15 where it says so.
+/// Deploys from a git checkout on a node.
 
 package import SwiftProtobuf
 
@@ -112,7 +112,7 @@ package nonisolated struct Warren_V1_StackSource: @unchecked Sendable {
     set {_uniqueStorage()._contentCommit = newValue}
   }
 
-  /// These need feature level 15.
+  /// of the files that the last deploy has read; empty if they are unknown
   package var digests: Dictionary<String,String> {
     get {_storage._digests}
     set {_uniqueStorage()._digests = newValue}
@@ -171,7 +171,7 @@ package nonisolated struct Warren_V1_FollowFailure: Sendable {
   /// Clears the value of `since`. Subsequent reads from it will return its default value.
   package mutating func clearSince() {self._since = nil}
 
-  /// These need feature level 15.
+  /// the stack still has the deploy of its source's commit
   package var beforeDeploy: Bool = false
 
   /// its files could not be read, for which an env file outside git may be the cause
@@ -200,7 +200,7 @@ package nonisolated struct Warren_V1_FollowFailure: Sendable {
     case filesGone // = 4
     case writable // = 5
 
-    /// These need feature level 15.
+    /// for its owner's consent
     case waiting // = 6
 
     /// with a stack that has not passed
@@ -307,7 +307,7 @@ package nonisolated struct Warren_V1_Follower: Sendable {
 
   package var wrapper: String = String()
 
-  /// by stack, in place of wrapper; needs feature level 15
+  /// by stack, in place of wrapper
   package var stackWrappers: Dictionary<String,String> = [:]
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -489,7 +489,7 @@ package nonisolated struct Warren_V1_FollowReport: Sendable {
     /// Clears the value of `failure`. Subsequent reads from it will return its default value.
     package mutating func clearFailure() {self._failure = nil}
 
-    /// In place of an outcome: the fields of feature level 15, for a source that has no digests yet.
+    /// In place of an outcome: the digests and what was read with them, for a source that has no digests yet.
     package var baseline: Warren_V1_StackSource {
       get {_baseline ?? Warren_V1_StackSource()}
       set {_baseline = newValue}

@@ -159,7 +159,7 @@ package nonisolated struct Warren_V1_Image: Sendable {
   /// In ListImages: whether it was built or loaded, and is not a copy of what its registry has.
   package var isLocal: Bool = false
 
-  /// In ListImages with `defaults`: what the image sets for its containers. Absent from a node below feature level 14.
+  /// In ListImages with `defaults`: what the image sets for its containers.
   package var defaults: Warren_V1_ContainerSpec {
     get {_defaults ?? Warren_V1_ContainerSpec()}
     set {_defaults = newValue}
@@ -183,7 +183,7 @@ package nonisolated struct Warren_V1_Image: Sendable {
   fileprivate var _defaults: Warren_V1_ContainerSpec? = nil
 }
 
-/// An image that an administrator has loaded or built. Needs feature level 9.
+/// An image that an administrator has loaded or built.
 package nonisolated struct Warren_V1_ImageRecord: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -208,7 +208,7 @@ package nonisolated struct Warren_V1_ImageRecord: Sendable {
   /// the nodes that have it
   package var nodeIds: [String] = []
 
-  /// These need feature level 11.
+  /// the name of a service that has named it
   package var lastUser: String = String()
 
   /// unset while a service, task or kept deploy names it
@@ -221,7 +221,6 @@ package nonisolated struct Warren_V1_ImageRecord: Sendable {
   /// Clears the value of `unusedSince`. Subsequent reads from it will return its default value.
   package mutating func clearUnusedSince() {self._unusedSince = nil}
 
-  /// These need feature level 13.
   package var origin: Warren_V1_ImageOrigin = .unspecified
 
   /// under which Docker knew it
@@ -230,7 +229,7 @@ package nonisolated struct Warren_V1_ImageRecord: Sendable {
   /// its tag has moved on, so its reference is NAME:TAG@DIGEST
   package var replaced: Bool = false
 
-  /// their digests; needs feature level 15
+  /// their digests
   package var layers: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -333,7 +332,7 @@ package nonisolated struct Warren_V1_PullImageRequest: Sendable {
 
   package var nodeID: String = String()
 
-  /// their next deploy takes the pulled digest; needs feature level 8
+  /// their next deploy takes the pulled digest
   package var forServices: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -417,10 +416,10 @@ package nonisolated struct Warren_V1_PruneImagesRequest: Sendable {
 
   package var nodeID: String = String()
 
-  /// only these; needs feature level 11 on the node
+  /// only these
   package var references: [String] = []
 
-  /// These need feature level 11.
+  /// in place of node_id
   package var allNodes: Bool = false
 
   package var dryRun: Bool = false
@@ -466,7 +465,7 @@ package nonisolated struct Warren_V1_ShareImageRequest: Sendable {
   /// of another image that the node has under this name from an archive
   package var ownDigest: String = String()
 
-  /// the registry cannot be reached, so a pulled copy is meant; needs feature level 15
+  /// the registry cannot be reached, so a pulled copy is meant
   package var pulled: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -153,7 +153,7 @@ package nonisolated struct Warren_V1_EnableIngressRequest: Sendable {
 
   package var clearConstraints_p: Bool = false
 
-  /// These need feature level 11.
+  /// replace the present ones
   package var trustedProxies: [String] = []
 
   package var clearTrustedProxies_p: Bool = false

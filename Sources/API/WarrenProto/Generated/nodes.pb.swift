@@ -542,7 +542,7 @@ package nonisolated struct Warren_V1_Node: @unchecked Sendable {
   /// Clears the value of `downAt`. Subsequent reads from it will return its default value.
   package mutating func clearDownAt() {_uniqueStorage()._downAt = nil}
 
-  /// Sorted by checkout. Needs feature level 14.
+  /// Sorted by checkout.
   package var followers: [Warren_V1_Follower] {
     get {_storage._followers}
     set {_uniqueStorage()._followers = newValue}
@@ -660,7 +660,6 @@ package nonisolated struct Warren_V1_NodeDescription: @unchecked Sendable {
   /// Clears the value of `floatingAddress`. Subsequent reads from it will return its default value.
   package mutating func clearFloatingAddress() {_uniqueStorage()._floatingAddress = nil}
 
-  /// absent below feature level 12
   package var devices: Warren_V1_NodeDevices {
     get {_storage._devices ?? Warren_V1_NodeDevices()}
     set {_uniqueStorage()._devices = newValue}
@@ -670,7 +669,7 @@ package nonisolated struct Warren_V1_NodeDescription: @unchecked Sendable {
   /// Clears the value of `devices`. Subsequent reads from it will return its default value.
   package mutating func clearDevices() {_uniqueStorage()._devices = nil}
 
-  /// changes when its machine restarts; empty below feature level 13
+  /// changes when its machine restarts
   package var bootID: String {
     get {_storage._bootID}
     set {_uniqueStorage()._bootID = newValue}
@@ -686,7 +685,7 @@ package nonisolated struct Warren_V1_NodeDescription: @unchecked Sendable {
   /// Clears the value of `outage`. Subsequent reads from it will return its default value.
   package mutating func clearOutage() {_uniqueStorage()._outage = nil}
 
-  /// of its daemon; it grows with each start. Absent below feature level 15
+  /// of its daemon; it grows with each start
   package var startedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
     get {_storage._startedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
     set {_uniqueStorage()._startedAt = newValue}

@@ -32,20 +32,12 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
   case exportVolume // = 3
   case deleteStack // = 4
   case pruneStack // = 5
-
-  /// needs feature level 9
   case restoreBackup // = 6
-
-  /// needs feature level 10
   case failOver // = 7
-
-  /// These need feature level 11.
   case importVolume // = 8
   case deleteVolume // = 9
   case undeleteVolume // = 10
   case drill // = 11
-
-  /// needs feature level 12
   case updateStack // = 12
   case UNRECOGNIZED(Int)
 
@@ -614,19 +606,17 @@ package nonisolated struct Warren_V1_Restore: @unchecked Sendable {
     set {_uniqueStorage()._choices = newValue}
   }
 
-  /// needs feature level 11
   package var acceptRewritten: Bool {
     get {_storage._acceptRewritten}
     set {_uniqueStorage()._acceptRewritten = newValue}
   }
 
-  /// takes what can be read of a damaged snapshot; needs feature level 12
+  /// takes what can be read of a damaged snapshot
   package var partial: Bool {
     get {_storage._partial}
     set {_uniqueStorage()._partial = newValue}
   }
 
-  /// needs feature level 13
   package var rollback: Warren_V1_StackRollback {
     get {_storage._rollback ?? Warren_V1_StackRollback()}
     set {_uniqueStorage()._rollback = newValue}
@@ -660,7 +650,7 @@ package nonisolated struct Warren_V1_StackRollback: Sendable {
   /// the services that it has to start again
   package var stopped: [String] = []
 
-  /// Set by the client. These name volumes and paths, and need feature level 14.
+  /// Set by the client. These name volumes and paths.
   package var keep: [String] = []
 
   /// returns, although it would stay by default
@@ -963,7 +953,7 @@ package nonisolated struct Warren_V1_GetOperationRequest: Sendable {
 
   package var id: String = String()
 
-  /// Delays the answer until the operation has finished, by at most this time (up to 1 s). Older managers ignore it.
+  /// Delays the answer until the operation has finished, by at most this time (up to 1 s).
   package var wait: SwiftProtobuf.Google_Protobuf_Duration {
     get {_wait ?? SwiftProtobuf.Google_Protobuf_Duration()}
     set {_wait = newValue}
@@ -1015,7 +1005,7 @@ package nonisolated struct Warren_V1_ListOperationsRequest: Sendable {
   /// Clears the value of `page`. Subsequent reads from it will return its default value.
   package mutating func clearPage() {self._page = nil}
 
-  /// of the client; kinds that need a higher one are left out; at least 10 is assumed
+  /// of the client; a manager of 0.8.0 leaves out newer kinds without it
   package var featureLevel: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -153,7 +153,7 @@ package nonisolated struct Warren_V1_Secret: @unchecked Sendable {
     set {_uniqueStorage()._services = newValue}
   }
 
-  /// The highest version that it had, once a stack's rollback has returned to a lower one. Needs feature level 5.
+  /// The highest version that it had, once a stack's rollback has returned to a lower one.
   package var highestVersion: UInt64 {
     get {_storage._highestVersion}
     set {_uniqueStorage()._highestVersion = newValue}

@@ -209,13 +209,12 @@ package nonisolated struct Warren_V1_Service: @unchecked Sendable {
     set {_uniqueStorage()._pins = newValue}
   }
 
-  /// The runs of jobs that its revisions still wait for. Needs feature level 5.
+  /// The runs of jobs that its revisions still wait for.
   package var awaitedJobs: [Warren_V1_AwaitedJob] {
     get {_storage._awaitedJobs}
     set {_uniqueStorage()._awaitedJobs = newValue}
   }
 
-  /// These need feature level 8.
   package var control: Warren_V1_ServiceControl {
     get {_storage._control ?? Warren_V1_ServiceControl()}
     set {_uniqueStorage()._control = newValue}
@@ -276,13 +275,13 @@ package nonisolated struct Warren_V1_Service: @unchecked Sendable {
   /// Clears the value of `state`. Subsequent reads from it will return its default value.
   package mutating func clearState() {_uniqueStorage()._state = nil}
 
-  /// A node that has its pulled image and none of its tasks. Needs feature level 15.
+  /// A node that has its pulled image and none of its tasks.
   package var spareImageNodeID: String {
     get {_storage._spareImageNodeID}
     set {_uniqueStorage()._spareImageNodeID = newValue}
   }
 
-  /// The revisions whose pre_start steps have yet to complete. Needs feature level 15.
+  /// The revisions whose pre_start steps have yet to complete.
   package var unpreparedRevisions: [UInt64] {
     get {_storage._unpreparedRevisions}
     set {_uniqueStorage()._unpreparedRevisions = newValue}
@@ -658,7 +657,7 @@ package nonisolated struct Warren_V1_CreateServiceRequest: Sendable {
   /// the node on the client's machine, if any; preferred for new paths
   package var localNodeID: String = String()
 
-  /// its tasks are placed, and wait for a start; needs feature level 14
+  /// its tasks are placed, and wait for a start
   package var noStart: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -878,10 +877,10 @@ package nonisolated struct Warren_V1_ControlServicesRequest: Sendable {
 
   package var requestID: String = String()
 
-  /// in place of the containers' stop signal; needs feature level 14
+  /// in place of the containers' stop signal
   package var signal: String = String()
 
-  /// in place of `services`: those of its services that the action covers; needs feature level 14
+  /// in place of `services`: those of its services that the action covers
   package var stack: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -965,7 +964,7 @@ package nonisolated struct Warren_V1_RebalanceRequest: Sendable {
   /// Also move the only task of a service that keeps its container's files. Those files are lost.
   package var singleReplicas: Bool = false
 
-  /// Moves nothing, but sets whether replicas spread again after a node has returned. Needs feature level 15.
+  /// Moves nothing, but sets whether replicas spread again after a node has returned.
   package var automatic: Bool {
     get {_automatic ?? false}
     set {_automatic = newValue}
@@ -1110,7 +1109,7 @@ package nonisolated struct Warren_V1_ListServicesRequest: Sendable {
   /// Clears the value of `page`. Subsequent reads from it will return its default value.
   package mutating func clearPage() {self._page = nil}
 
-  /// only this stack's; a manager before 0.6.0 lists all
+  /// only this stack's
   package var stack: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()

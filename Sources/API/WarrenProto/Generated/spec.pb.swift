@@ -159,8 +159,6 @@ package nonisolated enum Warren_V1_NetworkMode: SwiftProtobuf.Enum, Swift.CaseIt
   case unspecified // = 0
   case bridge // = 1
   case host // = 2
-
-  /// needs feature level 2
   case none // = 3
   case UNRECOGNIZED(Int)
 
@@ -471,7 +469,7 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
     set {_uniqueStorage()._startsAfter = newValue}
   }
 
-  /// Those of them that have to end well first, also before each of its updates. Needs feature level 4.
+  /// Those of them that have to end well first, also before each of its updates.
   package var startsAfterCompletion: [String] {
     get {_storage._startsAfterCompletion}
     set {_uniqueStorage()._startsAfterCompletion = newValue}
@@ -483,7 +481,7 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
     set {_uniqueStorage()._startsAfterStart = newValue}
   }
 
-  /// Makes it a job, which has a task only while it runs. Needs feature level 8.
+  /// Makes it a job, which has a task only while it runs.
   package var schedule: Warren_V1_JobSchedule {
     get {_storage._schedule ?? Warren_V1_JobSchedule()}
     set {_uniqueStorage()._schedule = newValue}
@@ -493,13 +491,13 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
   /// Clears the value of `schedule`. Subsequent reads from it will return its default value.
   package mutating func clearSchedule() {_uniqueStorage()._schedule = nil}
 
-  /// The names under which the ingress publishes it. Needs feature level 10.
+  /// The names under which the ingress publishes it.
   package var https: [Warren_V1_HTTPSName] {
     get {_storage._https}
     set {_uniqueStorage()._https = newValue}
   }
 
-  /// These need feature level 11.
+  /// served on port 80, without a certificate
   package var http: [Warren_V1_HTTPSName] {
     get {_storage._http}
     set {_uniqueStorage()._http = newValue}
@@ -511,19 +509,19 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
     set {_uniqueStorage()._grpc = newValue}
   }
 
-  /// For what it writes to, by mount target; "*" is for every other target. Needs feature level 9.
+  /// For what it writes to, by mount target; "*" is for every other target.
   package var backups: Dictionary<String,Warren_V1_BackupPolicy> {
     get {_storage._backups}
     set {_uniqueStorage()._backups = newValue}
   }
 
-  /// by mount target; needs feature level 10
+  /// by mount target
   package var standbys: Dictionary<String,Warren_V1_StandbyPolicy> {
     get {_storage._standbys}
     set {_uniqueStorage()._standbys = newValue}
   }
 
-  /// for all other data that it writes; needs feature level 15
+  /// for all other data that it writes
   package var defaultStandby: Warren_V1_StandbyPolicy {
     get {_storage._defaultStandby ?? Warren_V1_StandbyPolicy()}
     set {_uniqueStorage()._defaultStandby = newValue}
@@ -539,7 +537,6 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
     set {_uniqueStorage()._noStandby = newValue}
   }
 
-  /// needs feature level 12
   package var imageUpdates: Warren_V1_ImageUpdatePolicy {
     get {_storage._imageUpdates ?? Warren_V1_ImageUpdatePolicy()}
     set {_uniqueStorage()._imageUpdates = newValue}
@@ -549,25 +546,25 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
   /// Clears the value of `imageUpdates`. Subsequent reads from it will return its default value.
   package mutating func clearImageUpdates() {_uniqueStorage()._imageUpdates = nil}
 
-  /// mount targets that updates do not copy; needs feature level 14
+  /// mount targets that updates do not copy
   package var noCopy: [String] {
     get {_storage._noCopy}
     set {_uniqueStorage()._noCopy = newValue}
   }
 
-  /// Those of starts_after whose replacement by a deploy restarts it. Managers below feature level 14 ignore this.
+  /// Those of starts_after whose replacement by a deploy restarts it.
   package var restartsWith: [String] {
     get {_storage._restartsWith}
     set {_uniqueStorage()._restartsWith = newValue}
   }
 
-  /// its anonymous volumes are a cache; needs feature level 15
+  /// its anonymous volumes are a cache
   package var disposable: Bool {
     get {_storage._disposable}
     set {_uniqueStorage()._disposable = newValue}
   }
 
-  /// Those of starts_after without which it starts if they fail. Managers below feature level 15 ignore this.
+  /// Those of starts_after without which it starts if they fail.
   package var startsAfterOptional: [String] {
     get {_storage._startsAfterOptional}
     set {_uniqueStorage()._startsAfterOptional = newValue}
@@ -818,7 +815,7 @@ package nonisolated struct Warren_V1_TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._ignoreImageHealth = newValue}
   }
 
-  /// These need feature level 2.
+  /// none = the network "default"
   package var networks: [Warren_V1_NetworkAttachment] {
     get {_storage._networks}
     set {_uniqueStorage()._networks = newValue}
@@ -830,13 +827,13 @@ package nonisolated struct Warren_V1_TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._networkAliases = newValue}
   }
 
-  /// Each slot stays on the node where it first ran. Needs feature level 3.
+  /// Each slot stays on the node where it first ran.
   package var pin: Bool {
     get {_storage._pin}
     set {_uniqueStorage()._pin = newValue}
   }
 
-  /// These need feature level 4.
+  /// its name resolves to its ready tasks, not to its virtual IP
   package var dnsRoundRobin: Bool {
     get {_storage._dnsRoundRobin}
     set {_uniqueStorage()._dnsRoundRobin = newValue}
@@ -848,7 +845,6 @@ package nonisolated struct Warren_V1_TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._networkOf = newValue}
   }
 
-  /// needs feature level 7
   package var imageCheckTimings: Warren_V1_HealthTimings {
     get {_storage._imageCheckTimings ?? Warren_V1_HealthTimings()}
     set {_uniqueStorage()._imageCheckTimings = newValue}
@@ -875,7 +871,7 @@ package nonisolated struct Warren_V1_NetworkAttachment: Sendable {
   /// further names in this network
   package var aliases: [String] = []
 
-  /// a fixed IPv4 address in this network; needs feature level 7
+  /// a fixed IPv4 address in this network
   package var address: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1103,13 +1099,13 @@ package nonisolated struct Warren_V1_PublishedPort: Sendable {
 
   package var `protocol`: Warren_V1_Protocol = .unspecified
 
-  /// open on every node; needs feature level 2
+  /// open on every node
   package var mesh: Bool = false
 
-  /// a manager chooses host_port; needs feature level 4
+  /// a manager chooses host_port
   package var assigned: Bool = false
 
-  /// a manager sets it for a port that is new; a worker below feature level 11 ignores it
+  /// a manager sets it for a port that is new
   package var ipv6: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1188,7 +1184,7 @@ package nonisolated struct Warren_V1_ContainerSpec: @unchecked Sendable {
     set {_uniqueStorage()._capDrop = newValue}
   }
 
-  /// "HOST[:CONTAINER[:rwm]]", or a CDI name, which needs feature level 12
+  /// "HOST[:CONTAINER[:rwm]]", or a CDI name
   package var devices: [String] {
     get {_storage._devices}
     set {_uniqueStorage()._devices = newValue}
@@ -1224,7 +1220,6 @@ package nonisolated struct Warren_V1_ContainerSpec: @unchecked Sendable {
     set {_uniqueStorage()._allowNewPrivileges = newValue}
   }
 
-  /// These need feature level 1.
   package var secrets: [Warren_V1_SecretReference] {
     get {_storage._secrets}
     set {_uniqueStorage()._secrets = newValue}
@@ -1240,7 +1235,6 @@ package nonisolated struct Warren_V1_ContainerSpec: @unchecked Sendable {
     set {_uniqueStorage()._configs = newValue}
   }
 
-  /// needs feature level 4
   package var options: Warren_V1_ContainerOptions {
     get {_storage._options ?? Warren_V1_ContainerOptions()}
     set {_uniqueStorage()._options = newValue}
@@ -1363,7 +1357,7 @@ package nonisolated struct Warren_V1_ContainerOptions: @unchecked Sendable {
     set {_uniqueStorage()._exposedPorts = newValue}
   }
 
-  /// A worker below feature level 7 ignores these five.
+  /// the container's own files last until its task is replaced
   package var keepFiles: Bool {
     get {_storage._keepFiles}
     set {_uniqueStorage()._keepFiles = newValue}
@@ -1392,7 +1386,6 @@ package nonisolated struct Warren_V1_ContainerOptions: @unchecked Sendable {
     set {_uniqueStorage()._oomScoreAdjust = newValue}
   }
 
-  /// These need feature level 7.
   package var postStart: [Warren_V1_LifecycleHook] {
     get {_storage._postStart}
     set {_uniqueStorage()._postStart = newValue}
@@ -1403,13 +1396,12 @@ package nonisolated struct Warren_V1_ContainerOptions: @unchecked Sendable {
     set {_uniqueStorage()._preStop = newValue}
   }
 
-  /// a worker below feature level 7 mounts their copies
   package var livePaths: [Warren_V1_LivePath] {
     get {_storage._livePaths}
     set {_uniqueStorage()._livePaths = newValue}
   }
 
-  /// "local", "journald" (needs feature level 11) or "gelf" (15); empty = the node's default
+  /// "local", "journald" or "gelf"; empty = the node's default
   package var logDriver: String {
     get {_storage._logDriver}
     set {_uniqueStorage()._logDriver = newValue}
@@ -1421,7 +1413,7 @@ package nonisolated struct Warren_V1_ContainerOptions: @unchecked Sendable {
     set {_uniqueStorage()._logTag = newValue}
   }
 
-  /// its Docker API serves the logs and statistics of its node; needs feature level 11
+  /// its Docker API serves the logs and statistics of its node
   package var dockerLogs: Bool {
     get {_storage._dockerLogs}
     set {_uniqueStorage()._dockerLogs = newValue}
@@ -1439,7 +1431,7 @@ package nonisolated struct Warren_V1_ContainerOptions: @unchecked Sendable {
     set {_uniqueStorage()._logLabels = newValue}
   }
 
-  /// Containers that run in turn before a new revision gets its first task. Needs feature level 15.
+  /// Containers that run in turn before a new revision gets its first task.
   package var preStart: [Warren_V1_LifecycleHook] {
     get {_storage._preStart}
     set {_uniqueStorage()._preStart = newValue}
@@ -1562,7 +1554,7 @@ package nonisolated struct Warren_V1_Mount: Sendable {
   /// 0 = the kernel's default
   package var tmpfsSizeBytes: UInt64 = 0
 
-  /// These need feature level 3.
+  /// an empty volume is not filled from the image
   package var noCopy: Bool = false
 
   /// a bind mount's missing directory is made
@@ -1571,13 +1563,13 @@ package nonisolated struct Warren_V1_Mount: Sendable {
   /// of a bind mount; empty = rprivate
   package var propagation: String = String()
 
-  /// These need feature level 4.
+  /// of a volume
   package var subpath: String = String()
 
   /// as for mount(8)
   package var tmpfsOptions: [String] = []
 
-  /// This needs feature level 6.
+  /// the mounts below a read-only bind mount: writable, readonly; empty = read-only if possible
   package var recursive: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1633,7 +1625,7 @@ package nonisolated struct Warren_V1_Placement: Sendable {
   /// 0 = no limit
   package var maxPerNode: UInt32 = 0
 
-  /// "node.labels.NAME": tasks are spread evenly over its values; needs feature level 4
+  /// "node.labels.NAME": tasks are spread evenly over its values
   package var spread: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1690,7 +1682,7 @@ package nonisolated struct Warren_V1_StandbyPolicy: Sendable {
   /// Clears the value of `maxFreeze`. Subsequent reads from it will return its default value.
   package mutating func clearMaxFreeze() {self._maxFreeze = nil}
 
-  /// bytes per second; 0 = no limit. Needs feature level 11.
+  /// bytes per second; 0 = no limit.
   package var bandwidth: Int64 {
     get {_bandwidth ?? 0}
     set {_bandwidth = newValue}
@@ -1700,7 +1692,7 @@ package nonisolated struct Warren_V1_StandbyPolicy: Sendable {
   /// Clears the value of `bandwidth`. Subsequent reads from it will return its default value.
   package mutating func clearBandwidth() {self._bandwidth = nil}
 
-  /// stream PostgreSQL's write-ahead log. Needs feature level 15.
+  /// stream PostgreSQL's write-ahead log.
   package var wal: Bool {
     get {_wal ?? false}
     set {_wal = newValue}
@@ -1734,7 +1726,7 @@ package nonisolated struct Warren_V1_BackupPolicy: Sendable {
 
   package var command: [String] = []
 
-  /// run by a drill; needs feature level 11
+  /// run by a drill
   package var verify: [String] = []
 
   /// it says nothing about the method, which is ignored

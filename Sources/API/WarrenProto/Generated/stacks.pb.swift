@@ -161,7 +161,6 @@ package nonisolated struct Warren_V1_Stack: @unchecked Sendable {
     set {_uniqueStorage()._imageChecks = newValue}
   }
 
-  /// These need feature level 14.
   package var downServices: [Warren_V1_DownService] {
     get {_storage._downServices}
     set {_uniqueStorage()._downServices = newValue}
@@ -459,7 +458,7 @@ package nonisolated struct Warren_V1_ApplyServicesRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// each of another service
+  /// only for "compose restart" of 0.8.0; send an intent instead
   package var changes: [Warren_V1_ServiceChange] = []
 
   package var requestID: String = String()
@@ -478,7 +477,7 @@ package nonisolated struct Warren_V1_ApplyServicesRequest: Sendable {
   /// What has to exist already. A dry run only notes what does not.
   package var externals: [Warren_V1_ExternalObject] = []
 
-  /// Deletes the other services of the stack with this name.
+  /// Deletes the other services of the stack. It must equal `stack`.
   package var pruneStack: String = String()
 
   /// The stack that this deploys; every service must carry its label. With prune_stack, an operation then also deletes
@@ -495,7 +494,7 @@ package nonisolated struct Warren_V1_ApplyServicesRequest: Sendable {
   /// of another stack's volume.
   package var explicitVolumeNames: [String] = []
 
-  /// In place of changes, so that a manager below feature level 11 refuses the request instead of misreading it.
+  /// The services.
   package var intent: Warren_V1_DeployIntent {
     get {_intent ?? Warren_V1_DeployIntent()}
     set {_intent = newValue}
@@ -505,12 +504,11 @@ package nonisolated struct Warren_V1_ApplyServicesRequest: Sendable {
   /// Clears the value of `intent`. Subsequent reads from it will return its default value.
   package mutating func clearIntent() {self._intent = nil}
 
-  /// The operation that has rehearsed this deploy. The deploy takes its digests, and is rolled back if it fails. Needs
-  /// feature level 12.
+  /// The operation that has rehearsed this deploy. The deploy takes its digests, and is rolled back if it fails.
   package var rehearsalID: String = String()
 
   /// The client has sent no files. If a relative mount becomes a copy, nothing is stored, and the answer is that of a
-  /// dry run, with needs_files. A leader before 0.6.0 ignores this.
+  /// dry run, with needs_files.
   package var unlessFilesNeeded: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -576,7 +574,7 @@ package nonisolated struct Warren_V1_DeployIntent: @unchecked Sendable {
     set {_uniqueStorage()._commit = newValue}
   }
 
-  /// Stored if an administrator deploys all services on a node, and all managers have feature level 14.
+  /// Stored if an administrator deploys all services on a node.
   package var source: Warren_V1_StackSource {
     get {_storage._source ?? Warren_V1_StackSource()}
     set {_uniqueStorage()._source = newValue}
@@ -592,7 +590,7 @@ package nonisolated struct Warren_V1_DeployIntent: @unchecked Sendable {
     set {_uniqueStorage()._follows = newValue}
   }
 
-  /// These need feature level 15, and an administrator.
+  /// These need an administrator.
   package var ignoreDocker: Bool {
     get {_storage._ignoreDocker}
     set {_uniqueStorage()._ignoreDocker = newValue}
@@ -604,7 +602,7 @@ package nonisolated struct Warren_V1_DeployIntent: @unchecked Sendable {
     set {_uniqueStorage()._mayLeaveData = newValue}
   }
 
-  /// Needs feature level 15. Refuses a first deploy that leaves Docker's data behind; without it, that is a warning.
+  /// Refuses a first deploy that leaves Docker's data behind; without it, that is a warning.
   package var guardDocker: Bool {
     get {_storage._guardDocker}
     set {_uniqueStorage()._guardDocker = newValue}
@@ -640,7 +638,7 @@ package nonisolated struct Warren_V1_DeployScope: Sendable {
   /// needed although no service in the scope mounts them
   package var extraVolumes: [String] = []
 
-  /// of the services that are created or replaced; needs feature level 14
+  /// of the services that are created or replaced
   package var renewAnonymousVolumes: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -676,16 +674,15 @@ package nonisolated struct Warren_V1_ServiceChange: Sendable {
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
   package mutating func clearSpec() {self._spec = nil}
 
-  /// that it was decided on; 0 = there is none of this name
+  /// if set, the deploy fails unless the stored service has this version
   package var version: UInt64 = 0
 
   /// in its file, for findings
   package var position: String = String()
 
-  /// needs feature level 6
   package var relativeMounts: [Warren_V1_RelativeMount] = []
 
-  /// These need feature level 8, and apply only to a stack.
+  /// These apply only to a stack.
   package var recreate: Bool = false
 
   /// a new service is created stopped, and a stopped one stays so
@@ -702,7 +699,7 @@ package nonisolated struct Warren_V1_ServiceChange: Sendable {
   /// empty keeps the build that is deployed
   package var builtImage: String = String()
 
-  /// The service's networks, by falling gw_priority and then by name. Empty from a client before 0.7.0.
+  /// The service's networks, by falling gw_priority and then by name.
   package var gatewayOrder: [String] = []
 
   /// its request for GPUs names no driver
@@ -792,7 +789,7 @@ package nonisolated struct Warren_V1_ApplyServicesResponse: Sendable {
   /// in the order of the changes
   package var services: [Warren_V1_Service] = []
 
-  /// Below feature level 12, only the answer to a dry run has these four.
+  /// for people: what else would change
   package var changes: [String] = []
 
   /// what is missing, and what could not be placed
@@ -855,13 +852,13 @@ package nonisolated struct Warren_V1_CheckDeployRequest: @unchecked Sendable {
     set {_uniqueStorage()._waitForNodes = newValue}
   }
 
-  /// A container only has to have started, unless another service waits for it. Needs feature level 8.
+  /// A container only has to have started, unless another service waits for it.
   package var untilStarted: Bool {
     get {_storage._untilStarted}
     set {_uniqueStorage()._untilStarted = newValue}
   }
 
-  /// Has rollouts and scaling down judged too, and progress reported. Needs feature level 11.
+  /// Has rollouts and scaling down judged too, and progress reported.
   package var watch: Warren_V1_DeployWatch {
     get {_storage._watch ?? Warren_V1_DeployWatch()}
     set {_uniqueStorage()._watch = newValue}
@@ -871,7 +868,7 @@ package nonisolated struct Warren_V1_CheckDeployRequest: @unchecked Sendable {
   /// Clears the value of `watch`. Subsequent reads from it will return its default value.
   package mutating func clearWatch() {_uniqueStorage()._watch = nil}
 
-  /// The last answer. The leader waits up to a second for news before it answers; one before 0.6.0 answers at once.
+  /// The last answer. The leader waits up to a second for news before it answers.
   package var previous: Warren_V1_CheckDeployResponse {
     get {_storage._previous ?? Warren_V1_CheckDeployResponse()}
     set {_uniqueStorage()._previous = newValue}
@@ -906,10 +903,10 @@ package nonisolated struct Warren_V1_DeployWatch: Sendable {
   /// services after a failure.
   package var lenient: Bool = false
 
-  /// With `lenient`: only whether each replica is up. A leader below feature level 12 ignores it.
+  /// With `lenient`: only whether each replica is up.
   package var onlyReplicas: Bool = false
 
-  /// The monitor time of the last new tasks is not waited for; a rollout still observes it. A leader before 0.6.0 waits.
+  /// The monitor time of the last new tasks is not waited for; a rollout still observes it.
   package var skipMonitor: Bool = false
 
   /// names of services whose failure ends the wait for them, and is only noted
@@ -1115,7 +1112,7 @@ package nonisolated struct Warren_V1_EndRunRequest: Sendable {
 
   package var remove: Bool = false
 
-  /// The grace, kill and signal of a stop that was asked for, as by `docker stop`. Needs feature level 15.
+  /// The grace, kill and signal of a stop that was asked for, as by `docker stop`.
   package var control: Warren_V1_ServiceControl {
     get {_control ?? Warren_V1_ServiceControl()}
     set {_control = newValue}
@@ -1277,13 +1274,13 @@ package nonisolated struct Warren_V1_StartUpdateRequest: @unchecked Sendable {
     set {_uniqueStorage()._requestID = newValue}
   }
 
-  /// volumes and paths that this update does not copy; needs feature level 14
+  /// volumes and paths that this update does not copy
   package var noCopy: [String] {
     get {_storage._noCopy}
     set {_uniqueStorage()._noCopy = newValue}
   }
 
-  /// With deploy: the mounted files that change only after the rehearsal. Needs feature level 15.
+  /// With deploy: the mounted files that change only after the rehearsal.
   package var mountChanges: [Warren_V1_MountChange] {
     get {_storage._mountChanges}
     set {_uniqueStorage()._mountChanges = newValue}

@@ -481,7 +481,6 @@ package nonisolated struct Warren_V1_StreamEventsRequest: Sendable {
   package var kinds: [Warren_V1_ObjectKind] = []
 
   /// The events that this manager has recorded since then, in place of those that follow from the present objects.
-  /// Needs feature level 11.
   package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
     get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
     set {_since = newValue}
@@ -491,7 +490,7 @@ package nonisolated struct Warren_V1_StreamEventsRequest: Sendable {
   /// Clears the value of `since`. Subsequent reads from it will return its default value.
   package mutating func clearSince() {self._since = nil}
 
-  /// With `since`. Managers below feature level 14 ignore these.
+  /// With `since`.
   package var until: SwiftProtobuf.Google_Protobuf_Timestamp {
     get {_until ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
     set {_until = newValue}

@@ -380,7 +380,7 @@ package nonisolated struct Warren_V1_ServiceControl: Sendable {
   /// that stop is a SIGKILL
   package var kill: Bool = false
 
-  /// These need feature level 14.
+  /// of that stop, in place of the container's own
   package var signal: String = String()
 
   /// that restart waits until the service's dependencies are updated
@@ -939,7 +939,7 @@ package nonisolated struct Warren_V1_ServiceLogsRequest: Sendable {
   /// Clears the value of `since`. Subsequent reads from it will return its default value.
   package mutating func clearSince() {self._since = nil}
 
-  /// The log ends before this time, also for `tail`. Not with `follow`. Nodes below feature level 14 ignore it.
+  /// The log ends before this time, also for `tail`. Not with `follow`.
   package var until: SwiftProtobuf.Google_Protobuf_Timestamp {
     get {_until ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
     set {_until = newValue}
@@ -952,10 +952,10 @@ package nonisolated struct Warren_V1_ServiceLogsRequest: Sendable {
   /// see `LogEntry.batch`
   package var acceptsBatches: Bool = false
 
-  /// The ids of the service's tasks whose logs need not be read. Older managers ignore it.
+  /// The ids of the service's tasks whose logs need not be read.
   package var skippedTasks: [String] = []
 
-  /// By task id: in place of `since`, for a reader that resumes. Older managers ignore it.
+  /// By task id: in place of `since`, for a reader that resumes.
   package var taskSince: Dictionary<String,SwiftProtobuf.Google_Protobuf_Timestamp> = [:]
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1101,7 +1101,7 @@ package nonisolated struct Warren_V1_ListTasksRequest: Sendable {
 
   package var currentOnly: Bool = false
 
-  /// without `service`: only this stack's; a manager before 0.6.0 lists all
+  /// without `service`: only this stack's
   package var stack: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1166,7 +1166,7 @@ package nonisolated struct Warren_V1_WatchTasksRequest: Sendable {
   /// id or name; empty = all
   package var service: String = String()
 
-  /// Only this node's tasks, and those that are or just were pending. Managers before 0.8.0 ignore it.
+  /// Only this node's tasks, and those that are or just were pending.
   package var nodeID: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1244,7 +1244,7 @@ package nonisolated struct Warren_V1_ListUsageRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// These need feature level 13.
+  /// asks for the history, in place of the present
   package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
     get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
     set {_since = newValue}
@@ -1260,7 +1260,7 @@ package nonisolated struct Warren_V1_ListUsageRequest: Sendable {
   /// empty = all, and the nodes
   package var services: [String] = []
 
-  /// only what this node has recorded; needs feature level 14
+  /// only what this node has recorded
   package var nodeID: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1647,7 +1647,7 @@ package nonisolated struct Warren_V1_ExecStart: Sendable {
   /// Clears the value of `size`. Subsequent reads from it will return its default value.
   package mutating func clearSize() {self._size = nil}
 
-  /// the answer is exit code 0 once it has started; needs feature level 11 on the node
+  /// the answer is exit code 0 once it has started
   package var detach: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -8,7 +8,7 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
-/// Checks for new images, and updates that are rehearsed on a copy of the data. All of it needs feature level 12.
+/// Checks for new images, and updates that are rehearsed on a copy of the data.
 
 package import SwiftProtobuf
 

@@ -279,7 +279,7 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
   /// Clears the value of `transfer`. Subsequent reads from it will return its default value.
   package mutating func clearTransfer() {_uniqueStorage()._transfer = nil}
 
-  /// nor while this is set; needs feature level 9
+  /// nor while this is set
   package var hold: Warren_V1_VolumeHold {
     get {_storage._hold}
     set {_uniqueStorage()._hold = newValue}
@@ -306,7 +306,6 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
   /// Clears the value of `usedAt`. Subsequent reads from it will return its default value.
   package mutating func clearUsedAt() {_uniqueStorage()._usedAt = nil}
 
-  /// needs feature level 9
   package var backup: Warren_V1_BackupPolicy {
     get {_storage._backup ?? Warren_V1_BackupPolicy()}
     set {_uniqueStorage()._backup = newValue}
@@ -326,7 +325,7 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
   /// Clears the value of `inheritedBackup`. Subsequent reads from it will return its default value.
   package mutating func clearInheritedBackup() {_uniqueStorage()._inheritedBackup = nil}
 
-  /// These need feature level 6.
+  /// the user's own directory or file on that node, which Warren never deletes
   package var path: String {
     get {_storage._path}
     set {_uniqueStorage()._path = newValue}
@@ -354,7 +353,6 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
     set {_uniqueStorage()._sealedOptions = newValue}
   }
 
-  /// These need feature level 10.
   package var standby: Warren_V1_StandbyPolicy {
     get {_storage._standby ?? Warren_V1_StandbyPolicy()}
     set {_uniqueStorage()._standby = newValue}
@@ -409,7 +407,7 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
     set {_uniqueStorage()._notes = newValue}
   }
 
-  /// needs feature level 15; node_id is then the node of its writers
+  /// node_id is then the node of its writers
   package var shared: Warren_V1_SharedStorage {
     get {_storage._shared ?? Warren_V1_SharedStorage()}
     set {_uniqueStorage()._shared = newValue}
@@ -1397,7 +1395,7 @@ package nonisolated struct Warren_V1_CreateVolumeRequest: Sendable {
   /// Clears the value of `origin`. Subsequent reads from it will return its default value.
   package mutating func clearOrigin() {self._origin = nil}
 
-  /// makes it the anonymous volume of that slot; needs feature level 11
+  /// makes it the anonymous volume of that slot
   package var owner: Warren_V1_VolumeOwner {
     get {_owner ?? Warren_V1_VolumeOwner()}
     set {_owner = newValue}
@@ -1703,22 +1701,7 @@ package nonisolated struct Warren_V1_AdoptVolumeResponse: Sendable {
   fileprivate var _volume: Warren_V1_Volume? = nil
 }
 
-package nonisolated struct Warren_V1_MoveVolumeRequest: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  /// id or name
-  package var id: String = String()
-
-  /// empty = the fitting node with the fewest tasks
-  package var nodeID: String = String()
-
-  package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  package init() {}
-}
-
+/// What "volume move" prints as JSON.
 package nonisolated struct Warren_V1_MoveVolumeProgress: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1793,7 +1776,7 @@ package nonisolated struct Warren_V1_ExportVolumeResponse: Sendable {
   /// an estimate, in the first message
   package var totalBytes: Int64 = 0
 
-  /// in the last message, without stop; 0.2.0 sends none
+  /// in the last message, without stop
   package var consistency: Warren_V1_ExportConsistency {
     get {_consistency ?? Warren_V1_ExportConsistency()}
     set {_consistency = newValue}
@@ -2075,7 +2058,7 @@ package nonisolated struct Warren_V1_ListVolumesRequest: Sendable {
   /// only what is in the nodes' trash
   package var deleted: Bool = false
 
-  /// Only the records that this Compose project has made or used. A manager before 0.6.0 lists all.
+  /// Only the records that this Compose project has made or used.
   package var project: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -4296,41 +4279,6 @@ nonisolated extension Warren_V1_AdoptVolumeResponse: SwiftProtobuf.Message, Swif
 
   package static func ==(lhs: Warren_V1_AdoptVolumeResponse, rhs: Warren_V1_AdoptVolumeResponse) -> Bool {
     if lhs._volume != rhs._volume {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension Warren_V1_MoveVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".MoveVolumeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}node_id\0")
-
-  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
-      default: break
-      }
-    }
-  }
-
-  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.id.isEmpty {
-      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
-    }
-    if !self.nodeID.isEmpty {
-      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 2)
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  package static func ==(lhs: Warren_V1_MoveVolumeRequest, rhs: Warren_V1_MoveVolumeRequest) -> Bool {
-    if lhs.id != rhs.id {return false}
-    if lhs.nodeID != rhs.nodeID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

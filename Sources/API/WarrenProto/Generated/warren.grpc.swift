@@ -1275,19 +1275,6 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
-        /// Namespace for "MoveVolume" metadata.
-        package enum MoveVolume: Sendable {
-            /// Request type for "MoveVolume".
-            package typealias Input = Warren_V1_MoveVolumeRequest
-            /// Response type for "MoveVolume".
-            package typealias Output = Warren_V1_MoveVolumeProgress
-            /// Descriptor for "MoveVolume".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
-                method: "MoveVolume",
-                type: .serverStreaming
-            )
-        }
         /// Namespace for "VerifyVolume" metadata.
         package enum VerifyVolume: Sendable {
             /// Request type for "VerifyVolume".
@@ -1698,7 +1685,6 @@ package enum Warren_V1_WarrenAPI: Sendable {
             ReleaseVolume.descriptor,
             SyncFiles.descriptor,
             AdoptVolume.descriptor,
-            MoveVolume.descriptor,
             VerifyVolume.descriptor,
             ExportVolume.descriptor,
             ImportVolume.descriptor,
@@ -1935,7 +1921,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_ControlServicesRequest` messages.
@@ -1953,7 +1939,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+        /// > Moves surplus tasks without data to emptier nodes, as rollouts.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_RebalanceRequest` messages.
@@ -1971,7 +1957,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+        /// > Starts a task beside the service's own, which runs once and gets none of its traffic.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_StartRunRequest` messages.
@@ -2079,7 +2065,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Stacks. ApplyServices deploys one. These need feature level 5.
+        /// > Stacks. ApplyServices deploys one.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_GetStackRequest` messages.
@@ -2094,10 +2080,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetStackResponse>
 
         /// Handle the "GetStackFiles" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Needs feature level 11.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_GetStackRequest` messages.
@@ -2130,10 +2112,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RollBackStackResponse>
 
         /// Handle the "ListStacks" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These need feature level 14.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_ListStacksRequest` messages.
@@ -2169,7 +2147,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+        /// > Asks the registries for new images, and pulls nothing.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_CheckImagesRequest` messages.
@@ -2187,7 +2165,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+        /// > Starts the operation that updates a stack's images, or rehearses a deploy.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_StartUpdateRequest` messages.
@@ -2205,7 +2183,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+        /// > Operations: work that the leader carries out with no client connected.
         /// > A call that starts one returns the unfinished one for the same object, if there is one.
         ///
         /// - Parameters:
@@ -2238,7 +2216,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Makes a volume's standby its data. Needs feature level 10.
+        /// > Makes a volume's standby its data.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_StartFailoverRequest` messages.
@@ -2256,7 +2234,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Restores data from a backup. Needs feature level 9.
+        /// > Restores data from a backup.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_StartRestoreRequest` messages.
@@ -2524,7 +2502,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+        /// > Whether LoadImage can do without a layer.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_FindLayerRequest` messages.
@@ -2581,10 +2559,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_PruneImagesResponse>
 
         /// Handle the "FollowImages" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > needs feature level 13
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_FollowImagesRequest` messages.
@@ -2698,7 +2672,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+        /// > The ingress's certificates. Add and Import replace one with the same first name.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_AddCertificateRequest` messages.
@@ -2776,7 +2750,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Alerts. These need feature level 9.
+        /// > Alerts.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_AddAlertRequest` messages.
@@ -2914,7 +2888,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The ingress. These need feature level 10.
+        /// > The ingress.
         /// > Stores the settings and deploys the proxy's stack, in one transaction.
         ///
         /// - Parameters:
@@ -3038,7 +3012,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Backups. They need feature level 9.
+        /// > Backups.
         /// > Adds or changes a destination. New credentials are first tried from every connected node.
         ///
         /// - Parameters:
@@ -3128,10 +3102,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>
 
         /// Handle the "RepairBackups" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These need feature level 11.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_RepairBackupsRequest` messages.
@@ -3235,10 +3205,6 @@ extension Warren_V1_WarrenAPI {
 
         /// Handle the "UpdateVolume" method.
         ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > needs feature level 9
-        ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_UpdateVolumeRequest` messages.
         ///   - context: Context providing information about the RPC.
@@ -3307,29 +3273,11 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_AdoptVolumeResponse>
 
-        /// Handle the "MoveVolume" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These three are undone when the call ends early.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Warren_V1_MoveVolumeRequest` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Warren_V1_MoveVolumeProgress` messages.
-        func moveVolume(
-            request: GRPCCore.StreamingServerRequest<Warren_V1_MoveVolumeRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_MoveVolumeProgress>
-
         /// Handle the "VerifyVolume" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+        /// > Compares a volume's standby with its data, and repairs it.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_VerifyVolumeRequest` messages.
@@ -3344,6 +3292,10 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_VerifyVolumeProgress>
 
         /// Handle the "ExportVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > An export and an import are undone when the call ends early.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_ExportVolumeRequest` messages.
@@ -3393,8 +3345,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Contexts and the audit log. These need feature level 11.
-        /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+        /// > Contexts and the audit log.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Warren_V1_IssueContextRequest` messages.
@@ -3454,7 +3405,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The dashboard's login. These need feature level 13.
+        /// > The dashboard's login.
         /// > Returns once the manager that was asked serves the dashboard.
         ///
         /// - Parameters:
@@ -3894,7 +3845,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_ControlServicesRequest` message.
@@ -3912,7 +3863,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+        /// > Moves surplus tasks without data to emptier nodes, as rollouts.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_RebalanceRequest` message.
@@ -3930,7 +3881,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+        /// > Starts a task beside the service's own, which runs once and gets none of its traffic.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_StartRunRequest` message.
@@ -4038,7 +3989,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Stacks. ApplyServices deploys one. These need feature level 5.
+        /// > Stacks. ApplyServices deploys one.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
@@ -4053,10 +4004,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetStackResponse>
 
         /// Handle the "GetStackFiles" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Needs feature level 11.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
@@ -4089,10 +4036,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse>
 
         /// Handle the "ListStacks" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These need feature level 14.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_ListStacksRequest` message.
@@ -4128,7 +4071,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+        /// > Asks the registries for new images, and pulls nothing.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_CheckImagesRequest` message.
@@ -4146,7 +4089,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+        /// > Starts the operation that updates a stack's images, or rehearses a deploy.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_StartUpdateRequest` message.
@@ -4164,7 +4107,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+        /// > Operations: work that the leader carries out with no client connected.
         /// > A call that starts one returns the unfinished one for the same object, if there is one.
         ///
         /// - Parameters:
@@ -4197,7 +4140,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Makes a volume's standby its data. Needs feature level 10.
+        /// > Makes a volume's standby its data.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_StartFailoverRequest` message.
@@ -4215,7 +4158,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Restores data from a backup. Needs feature level 9.
+        /// > Restores data from a backup.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_StartRestoreRequest` message.
@@ -4483,7 +4426,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+        /// > Whether LoadImage can do without a layer.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_FindLayerRequest` message.
@@ -4540,10 +4483,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_PruneImagesResponse>
 
         /// Handle the "FollowImages" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > needs feature level 13
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_FollowImagesRequest` message.
@@ -4657,7 +4596,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+        /// > The ingress's certificates. Add and Import replace one with the same first name.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_AddCertificateRequest` message.
@@ -4735,7 +4674,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Alerts. These need feature level 9.
+        /// > Alerts.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_AddAlertRequest` message.
@@ -4873,7 +4812,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The ingress. These need feature level 10.
+        /// > The ingress.
         /// > Stores the settings and deploys the proxy's stack, in one transaction.
         ///
         /// - Parameters:
@@ -4997,7 +4936,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Backups. They need feature level 9.
+        /// > Backups.
         /// > Adds or changes a destination. New credentials are first tried from every connected node.
         ///
         /// - Parameters:
@@ -5087,10 +5026,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>
 
         /// Handle the "RepairBackups" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These need feature level 11.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_RepairBackupsRequest` message.
@@ -5194,10 +5129,6 @@ extension Warren_V1_WarrenAPI {
 
         /// Handle the "UpdateVolume" method.
         ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > needs feature level 9
-        ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_UpdateVolumeRequest` message.
         ///   - context: Context providing information about the RPC.
@@ -5266,29 +5197,11 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_AdoptVolumeResponse>
 
-        /// Handle the "MoveVolume" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These three are undone when the call ends early.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Warren_V1_MoveVolumeRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Warren_V1_MoveVolumeProgress` messages.
-        func moveVolume(
-            request: GRPCCore.ServerRequest<Warren_V1_MoveVolumeRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_MoveVolumeProgress>
-
         /// Handle the "VerifyVolume" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+        /// > Compares a volume's standby with its data, and repairs it.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_VerifyVolumeRequest` message.
@@ -5303,6 +5216,10 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_VerifyVolumeProgress>
 
         /// Handle the "ExportVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > An export and an import are undone when the call ends early.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_ExportVolumeRequest` message.
@@ -5352,8 +5269,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Contexts and the audit log. These need feature level 11.
-        /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+        /// > Contexts and the audit log.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_IssueContextRequest` message.
@@ -5413,7 +5329,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The dashboard's login. These need feature level 13.
+        /// > The dashboard's login.
         /// > Returns once the manager that was asked serves the dashboard.
         ///
         /// - Parameters:
@@ -5851,7 +5767,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_ControlServicesRequest` message.
@@ -5869,7 +5785,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+        /// > Moves surplus tasks without data to emptier nodes, as rollouts.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_RebalanceRequest` message.
@@ -5887,7 +5803,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+        /// > Starts a task beside the service's own, which runs once and gets none of its traffic.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_StartRunRequest` message.
@@ -5997,7 +5913,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Stacks. ApplyServices deploys one. These need feature level 5.
+        /// > Stacks. ApplyServices deploys one.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_GetStackRequest` message.
@@ -6012,10 +5928,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> Warren_V1_GetStackResponse
 
         /// Handle the "GetStackFiles" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Needs feature level 11.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_GetStackRequest` message.
@@ -6048,10 +5960,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> Warren_V1_RollBackStackResponse
 
         /// Handle the "ListStacks" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These need feature level 14.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_ListStacksRequest` message.
@@ -6087,7 +5995,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+        /// > Asks the registries for new images, and pulls nothing.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_CheckImagesRequest` message.
@@ -6105,7 +6013,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+        /// > Starts the operation that updates a stack's images, or rehearses a deploy.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_StartUpdateRequest` message.
@@ -6123,7 +6031,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+        /// > Operations: work that the leader carries out with no client connected.
         /// > A call that starts one returns the unfinished one for the same object, if there is one.
         ///
         /// - Parameters:
@@ -6156,7 +6064,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Makes a volume's standby its data. Needs feature level 10.
+        /// > Makes a volume's standby its data.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_StartFailoverRequest` message.
@@ -6174,7 +6082,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Restores data from a backup. Needs feature level 9.
+        /// > Restores data from a backup.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_StartRestoreRequest` message.
@@ -6445,7 +6353,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+        /// > Whether LoadImage can do without a layer.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_FindLayerRequest` message.
@@ -6503,10 +6411,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> Warren_V1_PruneImagesResponse
 
         /// Handle the "FollowImages" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > needs feature level 13
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_FollowImagesRequest` message.
@@ -6620,7 +6524,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+        /// > The ingress's certificates. Add and Import replace one with the same first name.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_AddCertificateRequest` message.
@@ -6698,7 +6602,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Alerts. These need feature level 9.
+        /// > Alerts.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_AddAlertRequest` message.
@@ -6836,7 +6740,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The ingress. These need feature level 10.
+        /// > The ingress.
         /// > Stores the settings and deploys the proxy's stack, in one transaction.
         ///
         /// - Parameters:
@@ -6961,7 +6865,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Backups. They need feature level 9.
+        /// > Backups.
         /// > Adds or changes a destination. New credentials are first tried from every connected node.
         ///
         /// - Parameters:
@@ -7054,10 +6958,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws
 
         /// Handle the "RepairBackups" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These need feature level 11.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_RepairBackupsRequest` message.
@@ -7163,10 +7063,6 @@ extension Warren_V1_WarrenAPI {
 
         /// Handle the "UpdateVolume" method.
         ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > needs feature level 9
-        ///
         /// - Parameters:
         ///   - request: A `Warren_V1_UpdateVolumeRequest` message.
         ///   - context: Context providing information about the RPC.
@@ -7235,30 +7131,11 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_AdoptVolumeResponse
 
-        /// Handle the "MoveVolume" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These three are undone when the call ends early.
-        ///
-        /// - Parameters:
-        ///   - request: A `Warren_V1_MoveVolumeRequest` message.
-        ///   - response: A response stream of `Warren_V1_MoveVolumeProgress` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        func moveVolume(
-            request: Warren_V1_MoveVolumeRequest,
-            response: GRPCCore.RPCWriter<Warren_V1_MoveVolumeProgress>,
-            context: GRPCCore.ServerContext
-        ) async throws
-
         /// Handle the "VerifyVolume" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+        /// > Compares a volume's standby with its data, and repairs it.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_VerifyVolumeRequest` message.
@@ -7274,6 +7151,10 @@ extension Warren_V1_WarrenAPI {
         ) async throws
 
         /// Handle the "ExportVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > An export and an import are undone when the call ends early.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_ExportVolumeRequest` message.
@@ -7324,8 +7205,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Contexts and the audit log. These need feature level 11.
-        /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+        /// > Contexts and the audit log.
         ///
         /// - Parameters:
         ///   - request: A `Warren_V1_IssueContextRequest` message.
@@ -7385,7 +7265,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The dashboard's login. These need feature level 13.
+        /// > The dashboard's login.
         /// > Returns once the manager that was asked serves the dashboard.
         ///
         /// - Parameters:
@@ -8695,17 +8575,6 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
-            forMethod: Warren_V1_WarrenAPI.Method.MoveVolume.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_MoveVolumeRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_MoveVolumeProgress>(),
-            handler: { request, context in
-                try await self.moveVolume(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.VerifyVolume.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_VerifyVolumeRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_VerifyVolumeProgress>(),
@@ -10007,17 +9876,6 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
             context: context
         )
         return GRPCCore.StreamingServerResponse(single: response)
-    }
-
-    package func moveVolume(
-        request: GRPCCore.StreamingServerRequest<Warren_V1_MoveVolumeRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_MoveVolumeProgress> {
-        let response = try await self.moveVolume(
-            request: GRPCCore.ServerRequest(stream: request),
-            context: context
-        )
-        return response
     }
 
     package func verifyVolume(
@@ -11584,23 +11442,6 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
         )
     }
 
-    package func moveVolume(
-        request: GRPCCore.ServerRequest<Warren_V1_MoveVolumeRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_MoveVolumeProgress> {
-        return GRPCCore.StreamingServerResponse<Warren_V1_MoveVolumeProgress>(
-            metadata: [:],
-            producer: { writer in
-                try await self.moveVolume(
-                    request: request.message,
-                    response: writer,
-                    context: context
-                )
-                return [:]
-            }
-        )
-    }
-
     package func verifyVolume(
         request: GRPCCore.ServerRequest<Warren_V1_VerifyVolumeRequest>,
         context: GRPCCore.ServerContext
@@ -12180,7 +12021,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_ControlServicesRequest` message.
@@ -12203,7 +12044,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+        /// > Moves surplus tasks without data to emptier nodes, as rollouts.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_RebalanceRequest` message.
@@ -12226,7 +12067,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+        /// > Starts a task beside the service's own, which runs once and gets none of its traffic.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_StartRunRequest` message.
@@ -12369,7 +12210,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Stacks. ApplyServices deploys one. These need feature level 5.
+        /// > Stacks. ApplyServices deploys one.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
@@ -12389,10 +12230,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> Result where Result: Sendable
 
         /// Call the "GetStackFiles" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Needs feature level 11.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
@@ -12435,10 +12272,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ListStacks" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These need feature level 14.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_ListStacksRequest` message.
@@ -12484,7 +12317,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+        /// > Asks the registries for new images, and pulls nothing.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_CheckImagesRequest` message.
@@ -12507,7 +12340,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+        /// > Starts the operation that updates a stack's images, or rehearses a deploy.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_StartUpdateRequest` message.
@@ -12530,7 +12363,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+        /// > Operations: work that the leader carries out with no client connected.
         /// > A call that starts one returns the unfinished one for the same object, if there is one.
         ///
         /// - Parameters:
@@ -12573,7 +12406,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Makes a volume's standby its data. Needs feature level 10.
+        /// > Makes a volume's standby its data.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_StartFailoverRequest` message.
@@ -12596,7 +12429,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Restores data from a backup. Needs feature level 9.
+        /// > Restores data from a backup.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_StartRestoreRequest` message.
@@ -12944,7 +12777,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+        /// > Whether LoadImage can do without a layer.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_FindLayerRequest` message.
@@ -13021,10 +12854,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> Result where Result: Sendable
 
         /// Call the "FollowImages" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > needs feature level 13
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_FollowImagesRequest` message.
@@ -13173,7 +13002,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+        /// > The ingress's certificates. Add and Import replace one with the same first name.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_AddCertificateRequest` message.
@@ -13276,7 +13105,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Alerts. These need feature level 9.
+        /// > Alerts.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_AddAlertRequest` message.
@@ -13459,7 +13288,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The ingress. These need feature level 10.
+        /// > The ingress.
         /// > Stores the settings and deploys the proxy's stack, in one transaction.
         ///
         /// - Parameters:
@@ -13618,7 +13447,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Backups. They need feature level 9.
+        /// > Backups.
         /// > Adds or changes a destination. New credentials are first tried from every connected node.
         ///
         /// - Parameters:
@@ -13738,10 +13567,6 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> Result where Result: Sendable
 
         /// Call the "RepairBackups" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These need feature level 11.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_RepairBackupsRequest` message.
@@ -13880,10 +13705,6 @@ extension Warren_V1_WarrenAPI {
 
         /// Call the "UpdateVolume" method.
         ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > needs feature level 9
-        ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_UpdateVolumeRequest` message.
         ///   - serializer: A serializer for `Warren_V1_UpdateVolumeRequest` messages.
@@ -13977,34 +13798,11 @@ extension Warren_V1_WarrenAPI {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_AdoptVolumeResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
-        /// Call the "MoveVolume" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These three are undone when the call ends early.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Warren_V1_MoveVolumeRequest` message.
-        ///   - serializer: A serializer for `Warren_V1_MoveVolumeRequest` messages.
-        ///   - deserializer: A deserializer for `Warren_V1_MoveVolumeProgress` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func moveVolume<Result>(
-            request: GRPCCore.ClientRequest<Warren_V1_MoveVolumeRequest>,
-            serializer: some GRPCCore.MessageSerializer<Warren_V1_MoveVolumeRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_MoveVolumeProgress>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_MoveVolumeProgress>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
         /// Call the "VerifyVolume" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+        /// > Compares a volume's standby with its data, and repairs it.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_VerifyVolumeRequest` message.
@@ -14024,6 +13822,10 @@ extension Warren_V1_WarrenAPI {
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ExportVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > An export and an import are undone when the call ends early.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_ExportVolumeRequest` message.
@@ -14088,8 +13890,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Contexts and the audit log. These need feature level 11.
-        /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+        /// > Contexts and the audit log.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_IssueContextRequest` message.
@@ -14169,7 +13970,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The dashboard's login. These need feature level 13.
+        /// > The dashboard's login.
         /// > Returns once the manager that was asked serves the dashboard.
         ///
         /// - Parameters:
@@ -14873,7 +14674,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_ControlServicesRequest` message.
@@ -14907,7 +14708,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+        /// > Moves surplus tasks without data to emptier nodes, as rollouts.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_RebalanceRequest` message.
@@ -14941,7 +14742,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+        /// > Starts a task beside the service's own, which runs once and gets none of its traffic.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_StartRunRequest` message.
@@ -15157,7 +14958,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Stacks. ApplyServices deploys one. These need feature level 5.
+        /// > Stacks. ApplyServices deploys one.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
@@ -15188,10 +14989,6 @@ extension Warren_V1_WarrenAPI {
         }
 
         /// Call the "GetStackFiles" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Needs feature level 11.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
@@ -15256,10 +15053,6 @@ extension Warren_V1_WarrenAPI {
         }
 
         /// Call the "ListStacks" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These need feature level 14.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_ListStacksRequest` message.
@@ -15327,7 +15120,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+        /// > Asks the registries for new images, and pulls nothing.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_CheckImagesRequest` message.
@@ -15361,7 +15154,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+        /// > Starts the operation that updates a stack's images, or rehearses a deploy.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_StartUpdateRequest` message.
@@ -15395,7 +15188,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+        /// > Operations: work that the leader carries out with no client connected.
         /// > A call that starts one returns the unfinished one for the same object, if there is one.
         ///
         /// - Parameters:
@@ -15460,7 +15253,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Makes a volume's standby its data. Needs feature level 10.
+        /// > Makes a volume's standby its data.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_StartFailoverRequest` message.
@@ -15494,7 +15287,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Restores data from a backup. Needs feature level 9.
+        /// > Restores data from a backup.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_StartRestoreRequest` message.
@@ -16012,7 +15805,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+        /// > Whether LoadImage can do without a layer.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_FindLayerRequest` message.
@@ -16131,10 +15924,6 @@ extension Warren_V1_WarrenAPI {
         }
 
         /// Call the "FollowImages" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > needs feature level 13
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_FollowImagesRequest` message.
@@ -16360,7 +16149,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+        /// > The ingress's certificates. Add and Import replace one with the same first name.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_AddCertificateRequest` message.
@@ -16518,7 +16307,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Alerts. These need feature level 9.
+        /// > Alerts.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_AddAlertRequest` message.
@@ -16800,7 +16589,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The ingress. These need feature level 10.
+        /// > The ingress.
         /// > Stores the settings and deploys the proxy's stack, in one transaction.
         ///
         /// - Parameters:
@@ -17034,7 +16823,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Backups. They need feature level 9.
+        /// > Backups.
         /// > Adds or changes a destination. New credentials are first tried from every connected node.
         ///
         /// - Parameters:
@@ -17214,10 +17003,6 @@ extension Warren_V1_WarrenAPI {
         }
 
         /// Call the "RepairBackups" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These need feature level 11.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_RepairBackupsRequest` message.
@@ -17429,10 +17214,6 @@ extension Warren_V1_WarrenAPI {
 
         /// Call the "UpdateVolume" method.
         ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > needs feature level 9
-        ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_UpdateVolumeRequest` message.
         ///   - serializer: A serializer for `Warren_V1_UpdateVolumeRequest` messages.
@@ -17581,43 +17362,11 @@ extension Warren_V1_WarrenAPI {
             )
         }
 
-        /// Call the "MoveVolume" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > These three are undone when the call ends early.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Warren_V1_MoveVolumeRequest` message.
-        ///   - serializer: A serializer for `Warren_V1_MoveVolumeRequest` messages.
-        ///   - deserializer: A deserializer for `Warren_V1_MoveVolumeProgress` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func moveVolume<Result>(
-            request: GRPCCore.ClientRequest<Warren_V1_MoveVolumeRequest>,
-            serializer: some GRPCCore.MessageSerializer<Warren_V1_MoveVolumeRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_MoveVolumeProgress>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_MoveVolumeProgress>) async throws -> Result
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.serverStreaming(
-                request: request,
-                descriptor: Warren_V1_WarrenAPI.Method.MoveVolume.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
         /// Call the "VerifyVolume" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+        /// > Compares a volume's standby with its data, and repairs it.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_VerifyVolumeRequest` message.
@@ -17646,6 +17395,10 @@ extension Warren_V1_WarrenAPI {
         }
 
         /// Call the "ExportVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > An export and an import are undone when the call ends early.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_ExportVolumeRequest` message.
@@ -17741,8 +17494,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Contexts and the audit log. These need feature level 11.
-        /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+        /// > Contexts and the audit log.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Warren_V1_IssueContextRequest` message.
@@ -17866,7 +17618,7 @@ extension Warren_V1_WarrenAPI {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > The dashboard's login. These need feature level 13.
+        /// > The dashboard's login.
         /// > Returns once the manager that was asked serves the dashboard.
         ///
         /// - Parameters:
@@ -18675,7 +18427,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+    /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_ControlServicesRequest` message.
@@ -18704,7 +18456,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+    /// > Moves surplus tasks without data to emptier nodes, as rollouts.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_RebalanceRequest` message.
@@ -18733,7 +18485,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+    /// > Starts a task beside the service's own, which runs once and gets none of its traffic.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_StartRunRequest` message.
@@ -18914,7 +18666,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Stacks. ApplyServices deploys one. These need feature level 5.
+    /// > Stacks. ApplyServices deploys one.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
@@ -18940,10 +18692,6 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     }
 
     /// Call the "GetStackFiles" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Needs feature level 11.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
@@ -18998,10 +18746,6 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     }
 
     /// Call the "ListStacks" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > These need feature level 14.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_ListStacksRequest` message.
@@ -19059,7 +18803,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+    /// > Asks the registries for new images, and pulls nothing.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_CheckImagesRequest` message.
@@ -19088,7 +18832,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+    /// > Starts the operation that updates a stack's images, or rehearses a deploy.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_StartUpdateRequest` message.
@@ -19117,7 +18861,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+    /// > Operations: work that the leader carries out with no client connected.
     /// > A call that starts one returns the unfinished one for the same object, if there is one.
     ///
     /// - Parameters:
@@ -19172,7 +18916,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Makes a volume's standby its data. Needs feature level 10.
+    /// > Makes a volume's standby its data.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_StartFailoverRequest` message.
@@ -19201,7 +18945,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Restores data from a backup. Needs feature level 9.
+    /// > Restores data from a backup.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_StartRestoreRequest` message.
@@ -19639,7 +19383,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+    /// > Whether LoadImage can do without a layer.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_FindLayerRequest` message.
@@ -19738,10 +19482,6 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     }
 
     /// Call the "FollowImages" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > needs feature level 13
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_FollowImagesRequest` message.
@@ -19932,7 +19672,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+    /// > The ingress's certificates. Add and Import replace one with the same first name.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_AddCertificateRequest` message.
@@ -20065,7 +19805,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Alerts. These need feature level 9.
+    /// > Alerts.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_AddAlertRequest` message.
@@ -20302,7 +20042,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The ingress. These need feature level 10.
+    /// > The ingress.
     /// > Stores the settings and deploys the proxy's stack, in one transaction.
     ///
     /// - Parameters:
@@ -20501,7 +20241,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Backups. They need feature level 9.
+    /// > Backups.
     /// > Adds or changes a destination. New credentials are first tried from every connected node.
     ///
     /// - Parameters:
@@ -20651,10 +20391,6 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     }
 
     /// Call the "RepairBackups" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > These need feature level 11.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_RepairBackupsRequest` message.
@@ -20831,10 +20567,6 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
 
     /// Call the "UpdateVolume" method.
     ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > needs feature level 9
-    ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_UpdateVolumeRequest` message.
     ///   - options: Options to apply to this RPC.
@@ -20958,38 +20690,11 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
-    /// Call the "MoveVolume" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > These three are undone when the call ends early.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Warren_V1_MoveVolumeRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func moveVolume<Result>(
-        request: GRPCCore.ClientRequest<Warren_V1_MoveVolumeRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_MoveVolumeProgress>) async throws -> Result
-    ) async throws -> Result where Result: Sendable {
-        try await self.moveVolume(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_MoveVolumeRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_MoveVolumeProgress>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
     /// Call the "VerifyVolume" method.
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+    /// > Compares a volume's standby with its data, and repairs it.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_VerifyVolumeRequest` message.
@@ -21013,6 +20718,10 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     }
 
     /// Call the "ExportVolume" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > An export and an import are undone when the call ends early.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_ExportVolumeRequest` message.
@@ -21093,8 +20802,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Contexts and the audit log. These need feature level 11.
-    /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+    /// > Contexts and the audit log.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Warren_V1_IssueContextRequest` message.
@@ -21198,7 +20906,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The dashboard's login. These need feature level 13.
+    /// > The dashboard's login.
     /// > Returns once the manager that was asked serves the dashboard.
     ///
     /// - Parameters:
@@ -21970,7 +21678,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+    /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -22003,7 +21711,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+    /// > Moves surplus tasks without data to emptier nodes, as rollouts.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -22036,7 +21744,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+    /// > Starts a task beside the service's own, which runs once and gets none of its traffic.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -22246,7 +21954,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Stacks. ApplyServices deploys one. These need feature level 5.
+    /// > Stacks. ApplyServices deploys one.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -22276,10 +21984,6 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     }
 
     /// Call the "GetStackFiles" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Needs feature level 11.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -22342,10 +22046,6 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     }
 
     /// Call the "ListStacks" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > These need feature level 14.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -22411,7 +22111,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Asks the registries for new images, and pulls nothing. Needs feature level 12.
+    /// > Asks the registries for new images, and pulls nothing.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -22444,7 +22144,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Starts the operation that updates a stack's images, or rehearses a deploy. Needs feature level 12.
+    /// > Starts the operation that updates a stack's images, or rehearses a deploy.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -22477,7 +22177,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+    /// > Operations: work that the leader carries out with no client connected.
     /// > A call that starts one returns the unfinished one for the same object, if there is one.
     ///
     /// - Parameters:
@@ -22540,7 +22240,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Makes a volume's standby its data. Needs feature level 10.
+    /// > Makes a volume's standby its data.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -22573,7 +22273,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Restores data from a backup. Needs feature level 9.
+    /// > Restores data from a backup.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -23078,7 +22778,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+    /// > Whether LoadImage can do without a layer.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -23193,10 +22893,6 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     }
 
     /// Call the "FollowImages" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > needs feature level 13
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -23415,7 +23111,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+    /// > The ingress's certificates. Add and Import replace one with the same first name.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -23568,7 +23264,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Alerts. These need feature level 9.
+    /// > Alerts.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -23841,7 +23537,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The ingress. These need feature level 10.
+    /// > The ingress.
     /// > Stores the settings and deploys the proxy's stack, in one transaction.
     ///
     /// - Parameters:
@@ -24068,7 +23764,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Backups. They need feature level 9.
+    /// > Backups.
     /// > Adds or changes a destination. New credentials are first tried from every connected node.
     ///
     /// - Parameters:
@@ -24242,10 +23938,6 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     }
 
     /// Call the "RepairBackups" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > These need feature level 11.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -24450,10 +24142,6 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
 
     /// Call the "UpdateVolume" method.
     ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > needs feature level 9
-    ///
     /// - Parameters:
     ///   - message: request message to send.
     ///   - metadata: Additional metadata to send, defaults to empty.
@@ -24598,42 +24286,11 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
-    /// Call the "MoveVolume" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > These three are undone when the call ends early.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func moveVolume<Result>(
-        _ message: Warren_V1_MoveVolumeRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_MoveVolumeProgress>) async throws -> Result
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Warren_V1_MoveVolumeRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.moveVolume(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
     /// Call the "VerifyVolume" method.
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+    /// > Compares a volume's standby with its data, and repairs it.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -24661,6 +24318,10 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     }
 
     /// Call the "ExportVolume" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > An export and an import are undone when the call ends early.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -24754,8 +24415,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Contexts and the audit log. These need feature level 11.
-    /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+    /// > Contexts and the audit log.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -24875,7 +24535,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The dashboard's login. These need feature level 13.
+    /// > The dashboard's login.
     /// > Returns once the manager that was asked serves the dashboard.
     ///
     /// - Parameters:

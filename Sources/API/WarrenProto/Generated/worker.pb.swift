@@ -159,7 +159,6 @@ package nonisolated struct Warren_V1_WorkerMessage: Sendable {
     set {message = .heartbeat(newValue)}
   }
 
-  /// needs feature level 10
   package var leases: Warren_V1_LeaseRequests {
     get {
       if case .leases(let v)? = message {return v}
@@ -176,7 +175,6 @@ package nonisolated struct Warren_V1_WorkerMessage: Sendable {
     case node(Warren_V1_NodeUpdate)
     case report(Warren_V1_StatusReport)
     case heartbeat(Warren_V1_Heartbeat)
-    /// needs feature level 10
     case leases(Warren_V1_LeaseRequests)
 
   }
@@ -240,7 +238,7 @@ package nonisolated struct Warren_V1_StatusReport: Sendable {
 
   package var updates: [Warren_V1_TaskStatusUpdate] = []
 
-  /// Sent in reports without updates. A leader below feature level 11 ignores them, and asks with list_backup_records.
+  /// Sent in reports without updates.
   package var backups: [Warren_V1_BackupRecord] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1288,7 +1286,6 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .listUsage(newValue)}
   }
 
-  /// These need feature level 6.
   package var trashVolume: Warren_V1_VolumeOperation {
     get {
       if case .trashVolume(let v)? = _storage._request {return v}
@@ -1321,7 +1318,6 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .surveyData(newValue)}
   }
 
-  /// needs feature level 15
   package var probeMounts: Warren_V1_MountQuery {
     get {
       if case .probeMounts(let v)? = _storage._request {return v}
@@ -1356,7 +1352,7 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .setSyncBase(newValue)}
   }
 
-  /// of this standby group; needs feature level 10
+  /// of this standby group
   package var getGrantorStatus: String {
     get {
       if case .getGrantorStatus(let v)? = _storage._request {return v}
@@ -1365,7 +1361,6 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .getGrantorStatus(newValue)}
   }
 
-  /// needs feature level 7
   package var probePorts: Warren_V1_PortProbes {
     get {
       if case .probePorts(let v)? = _storage._request {return v}
@@ -1374,7 +1369,7 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .probePorts(newValue)}
   }
 
-  /// an IPv4 address; needs feature level 10
+  /// an IPv4 address
   package var probeAddress: UInt32 {
     get {
       if case .probeAddress(let v)? = _storage._request {return v}
@@ -1383,7 +1378,6 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .probeAddress(newValue)}
   }
 
-  /// These need feature level 9.
   package var probeRepository: Warren_V1_BackupAccess {
     get {
       if case .probeRepository(let v)? = _storage._request {return v}
@@ -1400,15 +1394,6 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .runBackup(newValue)}
   }
 
-  package var listBackupRecords: Warren_V1_ListBackupsRequest {
-    get {
-      if case .listBackupRecords(let v)? = _storage._request {return v}
-      return Warren_V1_ListBackupsRequest()
-    }
-    set {_uniqueStorage()._request = .listBackupRecords(newValue)}
-  }
-
-  /// These need feature level 10.
   package var listReplicas: Warren_V1_ReplicaListing {
     get {
       if case .listReplicas(let v)? = _storage._request {return v}
@@ -1433,7 +1418,7 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .promoteReplica(newValue)}
   }
 
-  /// These need feature level 8. Their task is an id.
+  /// The task of the next four is an id.
   package var copyFrom: Warren_V1_CopyFromTaskRequest {
     get {
       if case .copyFrom(let v)? = _storage._request {return v}
@@ -1467,7 +1452,6 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .signal(newValue)}
   }
 
-  /// needs feature level 9
   package var fetchSnapshot: Warren_V1_SnapshotFetch {
     get {
       if case .fetchSnapshot(let v)? = _storage._request {return v}
@@ -1476,7 +1460,7 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .fetchSnapshot(newValue)}
   }
 
-  /// needs feature level 9; answered with a note
+  /// answered with a note
   package var switchPath: Warren_V1_PathSwitch {
     get {
       if case .switchPath(let v)? = _storage._request {return v}
@@ -1485,7 +1469,7 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .switchPath(newValue)}
   }
 
-  /// a digest; needs feature level 11
+  /// a digest
   package var findLayer: String {
     get {
       if case .findLayer(let v)? = _storage._request {return v}
@@ -1494,7 +1478,6 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .findLayer(newValue)}
   }
 
-  /// These need feature level 12.
   package var lookUpTag: Warren_V1_TagQuery {
     get {
       if case .lookUpTag(let v)? = _storage._request {return v}
@@ -1529,7 +1512,6 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .checkPlatform(newValue)}
   }
 
-  /// These need feature level 13.
   package var measureDisks: Warren_V1_MeasureDisksRequest {
     get {
       if case .measureDisks(let v)? = _storage._request {return v}
@@ -1564,7 +1546,7 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .guardReserve(newValue)}
   }
 
-  /// needs feature level 14; answered with pruned
+  /// answered with pruned
   package var pruneDownloads: Bool {
     get {
       if case .pruneDownloads(let v)? = _storage._request {return v}
@@ -1573,7 +1555,7 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .pruneDownloads(newValue)}
   }
 
-  /// NAME@DIGEST; needs feature level 15; answered with has_spare
+  /// NAME@DIGEST; answered with has_spare
   package var pullSpare: String {
     get {
       if case .pullSpare(let v)? = _storage._request {return v}
@@ -1582,7 +1564,7 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .pullSpare(newValue)}
   }
 
-  /// of this standby group; needs feature level 15; answered with replica_status
+  /// of this standby group; answered with replica_status
   package var replayWal: String {
     get {
       if case .replayWal(let v)? = _storage._request {return v}
@@ -1619,63 +1601,54 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     case deleteVolume(Warren_V1_VolumeOperation)
     case exportImage(Warren_V1_ShareImageRequest)
     case listUsage(Warren_V1_ListUsageRequest)
-    /// These need feature level 6.
     case trashVolume(Warren_V1_VolumeOperation)
     case restoreVolume(Warren_V1_VolumeOperation)
     case listTrash(Warren_V1_VolumeOperation)
     case surveyData(Warren_V1_SurveyOperation)
-    /// needs feature level 15
     case probeMounts(Warren_V1_MountQuery)
     /// its contents are the input
     case syncFiles(Warren_V1_FileSync)
     case getSyncBase(Warren_V1_VolumeOperation)
     /// data_id and tree
     case setSyncBase(Warren_V1_FileSync)
-    /// of this standby group; needs feature level 10
+    /// of this standby group
     case getGrantorStatus(String)
-    /// needs feature level 7
     case probePorts(Warren_V1_PortProbes)
-    /// an IPv4 address; needs feature level 10
+    /// an IPv4 address
     case probeAddress(UInt32)
-    /// These need feature level 9.
     case probeRepository(Warren_V1_BackupAccess)
     case runBackup(Warren_V1_BackupPlan)
-    case listBackupRecords(Warren_V1_ListBackupsRequest)
-    /// These need feature level 10.
     case listReplicas(Warren_V1_ReplicaListing)
     case syncReplica(Warren_V1_ReplicaSync)
     case promoteReplica(Warren_V1_ReplicaPromotion)
-    /// These need feature level 8. Their task is an id.
+    /// The task of the next four is an id.
     case copyFrom(Warren_V1_CopyFromTaskRequest)
     /// the archive is the input
     case copyTo(Warren_V1_CopyDestination)
     case listProcesses(Warren_V1_ListProcessesRequest)
     case signal(Warren_V1_SignalTaskRequest)
-    /// needs feature level 9
     case fetchSnapshot(Warren_V1_SnapshotFetch)
-    /// needs feature level 9; answered with a note
+    /// answered with a note
     case switchPath(Warren_V1_PathSwitch)
-    /// a digest; needs feature level 11
+    /// a digest
     case findLayer(String)
-    /// These need feature level 12.
     case lookUpTag(Warren_V1_TagQuery)
     /// NAME:TAG@DIGEST
     case moveTag(String)
     case cloneData(Warren_V1_DataClones)
     /// of this image; answered with has_platform
     case checkPlatform(String)
-    /// These need feature level 13.
     case measureDisks(Warren_V1_MeasureDisksRequest)
     case listUsageHistory(Warren_V1_UsageQuery)
     /// of this task
     case listListeners(String)
     /// from the containers of this drill's stack
     case guardReserve(String)
-    /// needs feature level 14; answered with pruned
+    /// answered with pruned
     case pruneDownloads(Bool)
-    /// NAME@DIGEST; needs feature level 15; answered with has_spare
+    /// NAME@DIGEST; answered with has_spare
     case pullSpare(String)
-    /// of this standby group; needs feature level 15; answered with replica_status
+    /// of this standby group; answered with replica_status
     case replayWal(String)
 
   }
@@ -1732,7 +1705,6 @@ package nonisolated struct Warren_V1_LogOperation: Sendable {
   fileprivate var _until: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
-/// The fields need feature level 15.
 package nonisolated struct Warren_V1_LoadOperation: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1822,13 +1794,13 @@ package nonisolated struct Warren_V1_SnapshotFetch: Sendable {
 
   package var requiresEmptyPath: Bool = false
 
-  /// For a drill: it takes only spare room, and a directory gets the file_name too. Needs feature level 11.
+  /// For a drill: it takes only spare room, and a directory gets the file_name too.
   package var isScratch: Bool = false
 
-  /// Damage does not fail it. Each file that cannot be read is answered with a note. Needs feature level 12.
+  /// Damage does not fail it. Each file that cannot be read is answered with a note.
   package var isPartial: Bool = false
 
-  /// snapshot_id is a directory in the node's trash, and there is no repository. Needs feature level 13.
+  /// snapshot_id is a directory in the node's trash, and there is no repository.
   package var isInTrash: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1885,7 +1857,6 @@ package nonisolated struct Warren_V1_TagQuery: Sendable {
   /// if the tag still has it, nothing is compared
   package var comparedDigest: String = String()
 
-  /// A node below feature level 13 ignores these.
   package var skipsTags: Bool = false
 
   /// ask the registry even if the node has the tag from an archive
@@ -2030,7 +2001,7 @@ package nonisolated struct Warren_V1_ReplicaSync: Sendable {
   /// wait until no container writes to the data
   package var isFinal: Bool = false
 
-  /// compare all files, and repair those that differ. Needs feature level 11.
+  /// compare all files, and repair those that differ.
   package var verify: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2631,14 +2602,6 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .backupProgress(newValue)}
   }
 
-  package var backupRecord: Warren_V1_BackupRecord {
-    get {
-      if case .backupRecord(let v)? = output {return v}
-      return Warren_V1_BackupRecord()
-    }
-    set {output = .backupRecord(newValue)}
-  }
-
   package var replicaStatus: Warren_V1_ReplicaStatus {
     get {
       if case .replicaStatus(let v)? = output {return v}
@@ -2821,7 +2784,6 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case exported(Warren_V1_ExportConsistency)
     case checksum(String)
     case backupProgress(Warren_V1_BackupProgress)
-    case backupRecord(Warren_V1_BackupRecord)
     case replicaStatus(Warren_V1_ReplicaStatus)
     case promoted(Warren_V1_Replica)
     case synced(Warren_V1_FileSyncReport)
@@ -4719,7 +4681,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{3}probe_mounts\0\u{4}\u{9}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0\u{4}\u{a}measure_disks\0\u{4}\u{5}list_listeners\0\u{3}guard_reserve\0\u{3}list_usage_history\0\u{4}\u{3}prune_downloads\0\u{4}\u{f}pull_spare\0\u{3}replay_wal\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{3}probe_mounts\0\u{4}\u{9}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{4}\u{1d}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0\u{4}\u{a}measure_disks\0\u{4}\u{5}list_listeners\0\u{3}guard_reserve\0\u{3}list_usage_history\0\u{4}\u{3}prune_downloads\0\u{4}\u{f}pull_spare\0\u{3}replay_wal\0\u{c}R\u{1}\u{1}")
 
   fileprivate class _StorageClass {
     var _number: UInt64 = 0
@@ -5211,19 +5173,6 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
             _storage._request = .runBackup(v)
           }
         }()
-        case 82: try {
-          var v: Warren_V1_ListBackupsRequest?
-          var hadOneofValue = false
-          if let current = _storage._request {
-            hadOneofValue = true
-            if case .listBackupRecords(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._request = .listBackupRecords(v)
-          }
-        }()
         case 110: try {
           var v: Warren_V1_ReplicaListing?
           var hadOneofValue = false
@@ -5510,10 +5459,6 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
       case .runBackup?: try {
         guard case .runBackup(let v)? = _storage._request else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 81)
-      }()
-      case .listBackupRecords?: try {
-        guard case .listBackupRecords(let v)? = _storage._request else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 82)
       }()
       case .listReplicas?: try {
         guard case .listReplicas(let v)? = _storage._request else { preconditionFailure() }
@@ -6881,7 +6826,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{3}has_platform\0\u{4}\u{4}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{2}\u{19}docker\0\u{4}\u{5}held_tasks\0\u{4}\u{a}address_probe\0\u{4}\u{a}disk_report\0\u{4}\u{5}listening_port\0\u{4}\u{2}usage_series\0\u{4}\u{12}has_spare\0\u{1}mounts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{1}tag\0\u{4}\u{3}has_platform\0\u{4}\u{4}backup_progress\0\u{4}\u{1e}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{2}\u{19}docker\0\u{4}\u{5}held_tasks\0\u{4}\u{a}address_probe\0\u{4}\u{a}disk_report\0\u{4}\u{5}listening_port\0\u{4}\u{2}usage_series\0\u{4}\u{12}has_spare\0\u{1}mounts\0\u{c}Q\u{1}\u{1}")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7187,19 +7132,6 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .backupProgress(v)
         }
       }()
-      case 81: try {
-        var v: Warren_V1_BackupRecord?
-        var hadOneofValue = false
-        if let current = self.output {
-          hadOneofValue = true
-          if case .backupRecord(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.output = .backupRecord(v)
-        }
-      }()
       case 110: try {
         var v: Warren_V1_ReplicaStatus?
         var hadOneofValue = false
@@ -7447,10 +7379,6 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .backupProgress?: try {
       guard case .backupProgress(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
-    }()
-    case .backupRecord?: try {
-      guard case .backupRecord(let v)? = self.output else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 81)
     }()
     case .replicaStatus?: try {
       guard case .replicaStatus(let v)? = self.output else { preconditionFailure() }

@@ -56,9 +56,7 @@ struct AccessList: AsyncParsableCommand {
     try await options.withClient { client in
       try await watching.poll {
         guard invitations else { return try await format.render(client.allContexts(options.callOptions), as: Row.init) }
-        let open = try await client.call(needing: .independence) {
-          try await $0.listInvitations(.init(), options: options.callOptions)
-        }
+        let open = try await client.call { try await $0.listInvitations(.init(), options: options.callOptions) }
         return try format.render(open.invitations, as: InvitationRow.init)
       }
     }

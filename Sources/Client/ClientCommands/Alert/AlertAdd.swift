@@ -55,7 +55,7 @@ struct AlertAdd: AsyncParsableCommand {
       $0.stack = stack ?? ""
       $0.requestID = newRequestID()
     }
-    let answer = try await options.call(needing: .safeguards) { try await $0.addAlert(request, options: $1) }
+    let answer = try await options.call { try await $0.addAlert(request, options: $1) }
     let alert = answer.alert
     let text = "✓ Alert added: \(name)\n  URL: \(alert.redactedURL)\n  Try it: warren alert test \(name)\n"
     try output.print(alert, id: alert.id, text: text)

@@ -19,7 +19,7 @@ struct AlertDelete: AsyncParsableCommand {
       $0.name = name
       $0.requestID = newRequestID()
     }
-    let answer = try await options.call(needing: .safeguards) { try await $0.deleteAlert(request, options: $1) }
+    let answer = try await options.call { try await $0.deleteAlert(request, options: $1) }
     try format.print(answer, id: answer.id, text: "✓ Alert deleted: \(name)\n")
   }
 }

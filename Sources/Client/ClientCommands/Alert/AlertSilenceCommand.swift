@@ -33,9 +33,7 @@ struct AlertSilenceCommand: AsyncParsableCommand {
       $0.target = target ?? ""
       $0.duration = duration.wire
     }
-    let silence = try await options.call(needing: .safeguards) {
-      try await $0.silenceAlerts(request, options: $1)
-    }.silence
+    let silence = try await options.call { try await $0.silenceAlerts(request, options: $1) }.silence
     let subject = ConditionSubject(wire: silence.subject)
     let text = duration == .zero ? "✓ Silence ended: \(subject)\n" : "✓ Silenced: \(StatusText.describe(silence))\n"
     try format.print(silence, id: "\(subject.kind)/\(subject.name)", text: text)

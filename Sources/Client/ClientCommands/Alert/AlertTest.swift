@@ -16,7 +16,7 @@ struct AlertTest: AsyncParsableCommand {
 
   func run() async throws {
     let request = Warren_V1_TestAlertRequest.with { $0.name = name }
-    let answer = try await options.call(needing: .safeguards) { try await $0.testAlert(request, options: $1) }
+    let answer = try await options.call { try await $0.testAlert(request, options: $1) }
     try format.print(answer, id: answer.id, text: "✓ Test delivered: \(name)\n")
   }
 }

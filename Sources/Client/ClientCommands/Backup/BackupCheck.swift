@@ -24,8 +24,7 @@ struct BackupCheck: AsyncParsableCommand {
       $0.readData = readData
     }
     let results = try await options.withClient { client in
-      try await client.require(.safeguards, options.callOptions)
-      return try await client.stream { stub in
+      try await client.stream { stub in
         try await stub.checkBackups(request, options: options.streamOptions) { try await BackupResults(following: $0) }
       }
     }

@@ -20,9 +20,7 @@ struct BackupDelete: AsyncParsableCommand {
       $0.requestID = newRequestID()
     }
     let before = try await options.withClient { try await $0.backups(options.callOptions) }
-    let answer = try await options.call(needing: .safeguards) {
-      try await $0.deleteBackupDestination(request, options: $1)
-    }
+    let answer = try await options.call { try await $0.deleteBackupDestination(request, options: $1) }
     let text = "✓ Backup destination deleted: \(name)\n  Its snapshots stay; add the repository again to use them.\n"
     try format.print(answer, id: name, text: text)
     if before.contains(where: { $0.destination.name == name && $0.check.hasDamage }) {

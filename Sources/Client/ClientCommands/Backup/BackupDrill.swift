@@ -31,9 +31,7 @@ struct BackupDrill: AsyncParsableCommand {
     }
     var ended: [ClusterOperation] = []
     try await options.withClient { client in
-      let started = try await client.call(needing: .verification) {
-        try await $0.startDrills(request, options: options.callOptions)
-      }
+      let started = try await client.call { try await $0.startDrills(request, options: options.callOptions) }
       for operation in started.operations {
         let result = try await OperationWait(client: client, timeout: options.settings.timeout).wait(for: operation)
         ended.append(result)

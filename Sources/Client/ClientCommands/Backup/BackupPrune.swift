@@ -27,7 +27,7 @@ struct BackupPrune: AsyncParsableCommand {
       $0.destination = name ?? ""
       $0.dryRun = dryRun
     }
-    let removed: [Warren_V1_BackupSnapshot] = try await options.call(needing: .verification) { stub, _ in
+    let removed: [Warren_V1_BackupSnapshot] = try await options.call { stub, _ in
       try await stub.pruneBackups(request, options: options.streamOptions) { response in
         try await response.messages.reduce(into: []) { $0.append($1) }
       }

@@ -22,7 +22,6 @@ struct BackupRepairCommand: AsyncParsableCommand {
 
   func run() async throws {
     let results = try await options.withClient { client in
-      try await client.require(.resilience, options.callOptions)
       if dryRun { return try await repair(isDryRun: true, with: client) }
       if !confirmation.yes, case let changes = try await repair(isDryRun: true, with: client).changes,
         !changes.isEmpty

@@ -51,7 +51,7 @@ struct BackupRestore: AsyncParsableCommand {
   func run() async throws {
     try request.validate()
     try await options.withClient { client in
-      let serviceWait = try await waiting.serviceWait(client, options.settings)
+      let serviceWait = waiting.serviceWait(client, options.settings)
       let confirmed = lost ? request : try await confirm(with: client)
       let start = { try await client.startRestore(confirmed, isDryRun: false, options.streamOptions).operation }
       let wait = OperationWait(client: client, timeout: options.settings.timeout)

@@ -19,8 +19,7 @@ struct BackupRunCommand: AsyncParsableCommand {
 
   func run() async throws {
     let results = try await options.withClient { client in
-      try await client.require(.safeguards, options.callOptions)
-      return try await client.stream { stub in
+      try await client.stream { stub in
         try await stub.runBackup(selection.request, options: options.streamOptions) {
           try await BackupResults(following: $0)
         }

@@ -16,7 +16,7 @@ struct BackupSnapshots: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let all: [Warren_V1_BackupSnapshot] = try await options.call(needing: .safeguards) { stub, _ in
+    let all: [Warren_V1_BackupSnapshot] = try await options.call { stub, _ in
       try await stub.listBackupSnapshots(selection.request, options: options.streamOptions) { response in
         try await response.messages.reduce(into: []) { $0.append($1) }
       }

@@ -19,9 +19,8 @@ extension Warren_V1_BackupStatus {
       """ + upkeep.map { "  \($0)\n" }.joined()
   }
 
-  /// The status lines for verification, test restores, bandwidth and damage. Empty for a 0.3.0 manager.
+  /// The status lines for verification, test restores, bandwidth and damage.
   private var upkeep: [String] {
-    guard destination.hasVerifyEvery else { return [] }
     var lines = [
       "Verify: \(verification)", "Drill: \(destination.drillSchedule.isEmpty ? "never" : destination.drillSchedule)",
     ]

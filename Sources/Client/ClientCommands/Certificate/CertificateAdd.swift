@@ -41,7 +41,7 @@ struct CertificateAdd: AsyncParsableCommand {
       $0.dns.skipPropagationCheck = skipPropagationCheck
     }
     let certificate = try await options.withClient { client in
-      let added = try await client.call(needing: .availability) {
+      let added = try await client.call {
         try await $0.addCertificate(request, options: options.callOptions)
       }.certificate
       return wait.detach ? added : try await OrderWait(client: client, options: options.settings).result(of: added)

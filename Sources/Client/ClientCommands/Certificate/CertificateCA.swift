@@ -15,7 +15,7 @@ struct CertificateCA: AsyncParsableCommand {
   @OptionGroup var options: GlobalOptions
 
   func run() async throws {
-    let answer = try await options.call(needing: .availability) { try await $0.listCertificates(.init(), options: $1) }
+    let answer = try await options.call { try await $0.listCertificates(.init(), options: $1) }
     guard !answer.privateAuthority.isEmpty else {
       throw WarrenError(
         .notFound,

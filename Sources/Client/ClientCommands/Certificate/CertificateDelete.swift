@@ -23,7 +23,7 @@ struct CertificateDelete: AsyncParsableCommand {
       $0.name = name
       $0.force = force
     }
-    let answer = try await options.call(needing: .availability) { try await $0.deleteCertificate(request, options: $1) }
+    let answer = try await options.call { try await $0.deleteCertificate(request, options: $1) }
     try format.print(answer, id: answer.id, text: "✓ Certificate deleted: \(name)\n")
   }
 }

@@ -33,7 +33,7 @@ struct CertificateImport: AsyncParsableCommand {
       $0.key = chain
       if let key, key != cert { $0.key = try read(key, option: "--key") }
     }
-    let answer = try await options.call(needing: .availability) { try await $0.importCertificate(request, options: $1) }
+    let answer = try await options.call { try await $0.importCertificate(request, options: $1) }
     for warning in answer.warnings { Terminal.note("warning: \(warning)") }
     try format.print(answer.certificate, id: answer.certificate.id, text: answer.certificate.confirmation("imported"))
   }

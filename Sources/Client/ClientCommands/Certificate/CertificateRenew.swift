@@ -22,7 +22,7 @@ struct CertificateRenew: AsyncParsableCommand {
       $0.name = name
     }
     let certificate = try await options.withClient { client in
-      let requested = try await client.call(needing: .availability) {
+      let requested = try await client.call {
         try await $0.renewCertificate(request, options: options.callOptions)
       }.certificate
       return wait.detach

@@ -47,7 +47,9 @@ struct ClusterBackup: AsyncParsableCommand {
   }
 
   private func receive(_ take: @escaping @Sendable ([UInt8]) throws -> Void) async throws -> Backup {
-    try await options.withClient { try await $0.backUpCluster(options.streamOptions, take) }
+    try await options.settings.acceptingOldManagers.withClient {
+      try await $0.backUpCluster(options.streamOptions, take)
+    }
   }
 
   static func text(_ backup: Backup, _ file: String, size: Int) -> String {

@@ -11,7 +11,7 @@ struct ClusterCreate: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "create", abstract: "Install Warren on machines through SSH, and make a cluster of them.",
     discussion: example(
-      "warren cluster create prod me@a me@b me@c", "warren cluster create lab root@pi --package warren_0.8.0_arm64.deb",
+      "warren cluster create prod me@a me@b me@c", "warren cluster create lab root@pi --package warren_0.9.0_arm64.deb",
       note: "The first three or five become managers; of fewer, the first. If it is interrupted, run it again."))
 
   @Argument(help: "The name of the new context.") var name: String

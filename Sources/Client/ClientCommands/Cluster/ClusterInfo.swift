@@ -14,7 +14,9 @@ struct ClusterInfo: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let info = try await options.call { try await $0.getClusterInfo(.init(), options: $1) }
+    let info = try await options.settings.acceptingOldManagers.call {
+      try await $0.getClusterInfo(.init(), options: $1)
+    }
     try format.print(info, id: info.clusterID, text: Self.text(info))
   }
 

@@ -20,7 +20,8 @@ struct ClusterRotateCA: AsyncParsableCommand {
   @OptionGroup var options: GlobalOptions
 
   func run() async throws {
-    try await options.withClient { client in
+    // The check of the versions would fail for a context of the old CA, which may only watch the rotation.
+    try await options.settings.acceptingOldManagers.withClient { client in
       var state = try await ask(client, begin: false)
       if !state.underWay {
         state = try await ask(client, begin: true)

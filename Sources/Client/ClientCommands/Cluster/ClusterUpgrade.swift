@@ -11,7 +11,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "upgrade", abstract: "Upgrade the nodes through SSH, one at a time.",
     discussion: example(
-      "warren cluster upgrade --package warren_0.8.0_amd64.deb", "warren cluster upgrade me@m1 me@m2 me@m3",
+      "warren cluster upgrade --package warren_0.9.0_amd64.deb", "warren cluster upgrade me@m1 me@m2 me@m3",
       note: "It first backs up the cluster's state. Containers keep running. If it is interrupted, run it again."))
 
   @Argument(help: "How SSH reaches nodes that the context does not know (default: at their addresses).")
@@ -32,7 +32,9 @@ struct ClusterUpgrade: AsyncParsableCommand {
       socket: options.settings.socket, manager: options.settings.manager, context: options.settings.context)
     var context: SSHContext?
     if case .ssh(let known, _) = target { context = known }
-    try await target.withClient(patience: .seconds(10), loginTimeout: options.settings.timeout) { [context] client in
+    try await target.withClient(patience: .seconds(10), loginTimeout: options.settings.timeout, checksVersions: false) {
+      [context] client in
+      try UpgradeProgress.requireOneStep(from: await client.clusterNodes(options.callOptions), to: packages.version)
       let whole = try await look(client)
       let cluster = ClusterID(whole.info.clusterID)
       let absent = Set(whole.absentWorkers.map(\.id))

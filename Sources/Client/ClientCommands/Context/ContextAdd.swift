@@ -28,7 +28,8 @@ struct ContextAdd: AsyncParsableCommand {
       context.opensFirewall = old.opensFirewall
       context.outsideWorkers = old.outsideWorkers
     }
-    context.cluster = try await ClusterTarget.ssh(context).withClient(mayBeStale: true) { client in
+    let target = ClusterTarget.ssh(context)
+    context.cluster = try await target.withClient(mayBeStale: true, checksVersions: false) { client in
       try await client.call { try await $0.getClusterInfo(.init()) }.clusterID
     }
     try directory.keep(context, as: name)

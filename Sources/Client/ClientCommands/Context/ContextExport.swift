@@ -67,15 +67,7 @@ struct ContextExport: AsyncParsableCommand {
       $0.role = role.wire
       $0.stacks = stack
     }
-    let answer = try await options.call(needing: .verification) { stub, call in
-      guard role == .admin else { return try await stub.issueContext(request, options: call) }
-      // For the admin role, use the older RPC, because managers of every release support it.
-      let admin = Warren_V1_IssueAdminCertificateRequest.with {
-        $0.certificateRequest = request.certificateRequest
-        if let validity { $0.validity = validity.wire }
-      }
-      return try await stub.issueAdminCertificate(admin, options: call)
-    }
+    let answer = try await options.call { try await $0.issueContext(request, options: $1) }
     Terminal.warnings(answer.warnings)
     return try AdminContext(
       addresses: address.isEmpty ? answer.addresses : address, credentials: try NodeCredentials(answer.issued, key: key)

@@ -32,13 +32,12 @@ struct DashboardCommand: AsyncParsableCommand {
     // Connect without the 10 s call timeout set above, which would be too short to type an SSH passphrase.
     try await self.options.withClient { [options, isReadOnly] client in
       // Fail now if the cluster is unreachable. Tolerate a lost quorum, which the dashboard itself displays.
-      _ = try await StaleReads.allowed { try await client.allNodes(options.callOptions) }
+      let caller = DashboardCaller(try await client.caller(options.callOptions), isReadOnly: isReadOnly)
       let cluster = DashboardCluster(call: options.callOptions) {
         try await $0(client)
       } connectForLogs: {
         try await options.withClient($0)
       }
-      let caller = DashboardCaller(try? await client.caller(options.callOptions), isReadOnly: isReadOnly)
       let routes = LocalRoutes(backend: cluster, caller: caller, isReadOnly: isReadOnly)
       let listener = try TCPListener(host: "127.0.0.1", port: Int(port ?? 0), for: .dashboard)
       Terminal.line("http://127.0.0.1:\(listener.port)/\(routes.token)/")

@@ -14,7 +14,7 @@ struct DashboardDisable: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let answer = try await options.call(needing: .operability) { try await $0.disableDashboard(.init(), options: $1) }
+    let answer = try await options.call { try await $0.disableDashboard(.init(), options: $1) }
     let disabled = "✓ Dashboard disabled\n  Logins revoked: \(answer.revokedLogins)\n"
     try format.print(answer, id: "dashboard", text: answer.wasEnabled ? disabled : "✓ The dashboard is off already\n")
   }

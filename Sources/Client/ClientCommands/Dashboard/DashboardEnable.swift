@@ -41,9 +41,7 @@ struct DashboardEnable: AsyncParsableCommand {
       $0.role = .admin
     }
     let answer = try await options.withClient { client in
-      var answer = try await client.call(needing: .operability) {
-        try await $0.enableDashboard(request, options: options.callOptions)
-      }
+      var answer = try await client.call { try await $0.enableDashboard(request, options: options.callOptions) }
       if !answer.wasEnabled { answer.invitation = try await client.invite(first, options.callOptions) }
       return answer
     }

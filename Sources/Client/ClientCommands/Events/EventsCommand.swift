@@ -57,15 +57,12 @@ struct EventsCommand: AsyncParsableCommand {
   func run() async throws {
     var request = Warren_V1_StreamEventsRequest()
     request.follow = follow
-    // Managers older than 0.4.0 ignore `since`. They have no event log, and infer past events from existing objects.
     request.since = since ?? Timestamp.epoch.wire
     request.notable = notable
     request.kinds = kind.map(\.wire)
     if follow { Terminal.endWithReader() }
     let call = follow ? options.streamOptions : options.callOptions
     try await options.withClient { client in
-      if notable { try await client.require(.independence, options.callOptions) }
-      if since != nil { try await client.require(.verification, options.callOptions) }
       let subject = service ?? stack
       let timeline =
         subject == nil ? nil : try await client.timeline(ofService: service, stack: stack, options.callOptions)

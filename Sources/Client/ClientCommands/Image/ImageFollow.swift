@@ -18,9 +18,7 @@ struct ImageFollow: AsyncParsableCommand {
   func run() async throws {
     let request = Warren_V1_FollowImagesRequest.with { $0.references = images }
     try await options.withClient { client in
-      _ = try await client.call(needing: .operability) {
-        try await $0.followImages(request, options: options.callOptions)
-      }
+      _ = try await client.call { try await $0.followImages(request, options: options.callOptions) }
     }
     for image in images { Terminal.line("✓ Image follows its registry: \(image)") }
   }

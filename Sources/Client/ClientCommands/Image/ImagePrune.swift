@@ -24,10 +24,8 @@ struct ImagePrune: AsyncParsableCommand {
     request.nodeID = node ?? ""
     request.allNodes = node == nil
     request.dryRun = dryRun
-    let answer = try await options.withClient { [request] client in
-      // Require a recent manager. An older one ignores the dry-run flag, and removes images that rollbacks need.
-      try await client.require(.verification, options.callOptions)
-      return try await client.call { try await $0.pruneImages(request, options: options.streamOptions) }
+    let answer = try await options.call { [request] stub, _ in
+      try await stub.pruneImages(request, options: options.streamOptions)
     }
     let builds = dryRun || node != nil ? [] : await BuildahStore.pruneAll(includingNamed: true)
     for line in builds { Terminal.note("✓ Builds removed: \(line)") }

@@ -17,9 +17,7 @@ struct IngressDisable: AsyncParsableCommand {
   func run() async throws {
     let request = Warren_V1_DisableIngressRequest.with { $0.requestID = newRequestID() }
     try await options.withClient { client in
-      var response = try await client.call(needing: .availability) {
-        try await $0.disableIngress(request, options: options.callOptions)
-      }
+      var response = try await client.call { try await $0.disableIngress(request, options: options.callOptions) }
       var text = response.hasOperation ? "Removal of the ingress has begun\n" : "✓ The ingress is off already\n"
       if response.hasOperation, !waiting.detach {
         let wait = OperationWait(client: client, timeout: options.settings.convergenceTimeout)

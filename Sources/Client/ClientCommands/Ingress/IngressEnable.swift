@@ -53,13 +53,8 @@ struct IngressEnable: AsyncParsableCommand {
   func run() async throws {
     let request = try request()
     try await options.withClient { client in
-      if !waiting.detach || noTrustedProxies || !trustedProxy.isEmpty {
-        try await client.require(.verification, options.callOptions)
-      }
       let before = try await client.ingress(options.callOptions)
-      let response = try await client.call(needing: .availability) {
-        try await $0.enableIngress(request, options: options.callOptions)
-      }
+      let response = try await client.call { try await $0.enableIngress(request, options: options.callOptions) }
       for finding in try [Finding](wire: response.findings) { finding.printNote() }
       for warning in response.addressWarnings { Terminal.note("warning: \(warning)") }
       var report = DeployReport(client: client, options: options.settings, waits: !waiting.detach, isText: false)

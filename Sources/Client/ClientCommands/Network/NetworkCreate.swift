@@ -30,9 +30,7 @@ struct NetworkCreate: AsyncParsableCommand {
       $0.requestID = newRequestID()
       $0.labels = label.byKey
     }
-    let network = try await options.call(needing: .networks) {
-      try await $0.createNetwork(request, options: $1)
-    }.network
+    let network = try await options.call { try await $0.createNetwork(request, options: $1) }.network
     try format.print(network, id: network.id, text: "✓ Network created: \(network.name)\n  ID: \(network.id)\n")
   }
 }

@@ -39,7 +39,7 @@ struct NetworkPeers: AsyncParsableCommand {
     try await options.withClient { client in
       var noted: Set<String> = []
       try await watching.poll {
-        let answer = try await client.call(needing: .networks) {
+        let answer = try await client.call {
           try await $0.listPeers(.with { $0.nodeID = node ?? "" }, options: options.callOptions)
         }
         for note in answer.notes where noted.insert(note).inserted { Terminal.warn(note) }

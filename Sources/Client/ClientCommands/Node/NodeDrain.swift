@@ -32,7 +32,7 @@ struct NodeDrain: AsyncParsableCommand {
     try await options.withClient { client in
       if dryRun { return try await preview(client) }
       await warnOfStops(client)
-      let serviceWait = moveVolumes ? try await waiting.serviceWait(client, options.settings) : nil
+      let serviceWait = moveVolumes ? waiting.serviceWait(client, options.settings) : nil
       var findings: [Finding] = []
       if moveVolumes {
         guard let moved = try await drainWithVolumes(client) else {
@@ -67,7 +67,7 @@ struct NodeDrain: AsyncParsableCommand {
     }
   }
 
-  /// A drain goes on without a forecast, which a node that is down or an older manager does not give.
+  /// A drain goes on without a forecast, which a node that is down does not give.
   private func warnOfStops(_ client: WarrenClient) async {
     let effects = (try? await client.loss(of: id, isDrain: true, onlyHarm: true, options.callOptions).effects) ?? []
     for effect in effects where effect.outcome == .stops && effect.kind != "host" {
@@ -127,7 +127,8 @@ struct NodeDrain: AsyncParsableCommand {
     for task in tasks where task.isPinned && !task.status.state.isTerminal {
       Terminal.note("note: \(task.displayName) stays and keeps running, because \(task.pinnedData) is on \(node)")
     }
-    for volume in try await client.volumesIfAny(options.callOptions) where volume.nodeID == node && !volume.hasShared {
+    for volume in try await client.allVolumes(options.callOptions).volumes
+    where volume.nodeID == node && !volume.hasShared {
       Terminal.safeNote("note: " + (reasons[volume.name] ?? "volume \(volume.name) stays; --move-volumes moves it"))
     }
   }

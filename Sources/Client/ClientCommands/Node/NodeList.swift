@@ -13,7 +13,7 @@ struct NodeList: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   func run() async throws {
-    try await watching.show(options.settings, kinds: [.node, .task]) { client in
+    try await watching.show(options.settings.acceptingOldManagers, kinds: [.node, .task]) { client in
       try await format.render(client.allNodes(options.callOptions), as: NodeRow.init)
     }
   }

@@ -28,9 +28,7 @@ struct NodeRebalance: AsyncParsableCommand {
   }
 
   private func set(automatic: Bool, _ client: WarrenClient) async throws {
-    // An older manager would ignore the field, and move tasks.
-    try await client.require(.survival, options.callOptions)
-    let response = try await client.call(needing: .survival) {
+    let response = try await client.call {
       try await $0.rebalance(.with { $0.automatic = automatic }, options: options.callOptions)
     }
     try format.print(response, id: "", text: "✓ Automatic rebalancing is \(automatic ? "on" : "off")\n")
@@ -39,16 +37,12 @@ struct NodeRebalance: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       if let automatic { return try await set(automatic: automatic, client) }
-      if !dryRun, !waiting.detach { try await client.require(.verification, options.callOptions) }
-      if singleReplicas { try await client.require(.operability, options.callOptions) }
       let request = Warren_V1_RebalanceRequest.with {
         $0.dryRun = dryRun
         $0.singleReplicas = singleReplicas
         $0.requestID = newRequestID()
       }
-      let response = try await client.call(needing: .commands) {
-        try await $0.rebalance(request, options: options.callOptions)
-      }
+      let response = try await client.call { try await $0.rebalance(request, options: options.callOptions) }
       let verb = dryRun ? "would move" : "moves"
       var lines = response.moves.map { "\($0.name) \(verb) from \($0.fromNodeID) to \($0.toNodeID)\n" }
       lines += response.heldBack.map { "\($0.name) stays on \($0.fromNodeID), because it is the only replica\n" }
@@ -56,7 +50,7 @@ struct NodeRebalance: AsyncParsableCommand {
         lines.append("To move those too, losing their files outside volumes: warren node rebalance --single-replicas\n")
       }
       if lines.isEmpty, response.services.isEmpty { lines = ["No task that may move has a better node.\n"] }
-      if dryRun, !response.automatic, (try? await client.require(.survival, options.callOptions)) != nil {
+      if dryRun, !response.automatic {
         lines.append("Automatic rebalancing is off; to turn it on: warren node rebalance --automatic\n")
       }
       try format.print(response, id: response.moves.map(\.taskID).joined(separator: "\n"), text: lines.joined())

@@ -14,7 +14,7 @@ struct RolloutOptions: ParsableArguments {
 
   func run(_ action: Warren_V1_ChangeRolloutRequest.OneOf_Action, result: String) async throws {
     try await options.withClient { client in
-      let wait = try await waiting.serviceWait(client, options.settings)
+      let wait = waiting.serviceWait(client, options.settings)
       var service = try await client.changeRollout(name, action, options.callOptions).service
       if let wait { service = try await wait.forRollout(of: service) }
       let head = "✓ Rollout \(waiting.detach ? result : service.rollout.progressWord): \(service.spec.name)\n"

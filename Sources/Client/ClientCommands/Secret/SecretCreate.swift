@@ -34,7 +34,7 @@ struct SecretCreate<Noun: SecretNoun>: AsyncParsableCommand {
       $0.labels = label.byKey
       $0.requestID = newRequestID()
     }
-    let secret = try await options.call(needing: .secrets) { try await $0.createSecret(request, options: $1) }.secret
+    let secret = try await options.call { try await $0.createSecret(request, options: $1) }.secret
     try format.print(secret, id: secret.id, text: "✓ \(Noun.title) created: \(secret.name)\n  ID: \(secret.id)\n")
   }
 }

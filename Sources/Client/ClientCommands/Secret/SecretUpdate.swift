@@ -43,10 +43,7 @@ struct SecretUpdate<Noun: SecretNoun>: AsyncParsableCommand {
       $0.requestID = newRequestID()
     }
     try await options.withClient { client in
-      if !waiting.detach { try await client.require(.verification, options.callOptions) }
-      let answer = try await client.call(needing: .secrets) {
-        try await $0.updateSecret(request, options: options.callOptions)
-      }
+      let answer = try await client.call { try await $0.updateSecret(request, options: options.callOptions) }
       let secret = answer.secret
       try format.print(
         secret, id: secret.id, text: "✓ \(Noun.title) updated: \(secret.name)\n  Version: \(secret.version)\n")

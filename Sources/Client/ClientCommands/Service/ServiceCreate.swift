@@ -56,8 +56,8 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
     let spec = try spec(fileVariables: try envFile.flatMap(DocumentReader.system.variables(inRawFile:)))
     try spec.validate(checkingImage: ImageText.check)
     try await options.withClient { client in
-      let wait = try await waiting.serviceWait(client, options.settings)
-      let prepared = try await client.prepared(spec, knownNodes: wait?.nodes, options.callOptions)
+      let wait = waiting.serviceWait(client, options.settings)
+      let prepared = try await client.prepared(spec, options.callOptions)
       var request = Warren_V1_CreateServiceRequest()
       request.spec = spec.wire
       request.localNodeID = prepared.localNodeID

@@ -32,7 +32,7 @@ struct ServiceDelete: AsyncParsableCommand {
       // Resolve all names first, so that a wrong one is reported before anything is deleted.
       var services: [Warren_V1_Service] = []
       for name in names { services.append(try await client.service(name, options.callOptions)) }
-      let all = try await client.volumesIfAny(paths: true, options.callOptions)
+      let all = try await client.allVolumes(paths: true, options.callOptions).volumes
       for service in services {
         try await delete(service, client)
         let used = all.filter { $0.services.contains(service.spec.name) || $0.owner.serviceID == service.id }

@@ -29,7 +29,7 @@ struct ServiceRollback: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      let wait = try await waiting.serviceWait(client, options.settings)
+      let wait = waiting.serviceWait(client, options.settings)
       let old = try await client.service(name, options.callOptions)
       let answer = try await client.changeRollout(name, .rollBackTo(to ?? 0), options.callOptions)
       var service = answer.service

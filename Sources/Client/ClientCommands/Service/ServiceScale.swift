@@ -38,7 +38,7 @@ struct ServiceScale: AsyncParsableCommand {
   func run() async throws {
     let targets = try targets()
     try await options.withClient { client in
-      let wait = try await waiting.serviceWait(client, options.settings)
+      let wait = waiting.serviceWait(client, options.settings)
       // A wrong name is reported before anything is scaled.
       for target in targets.dropFirst() { _ = try await client.service(target.name, options.callOptions) }
       var notes: [String] = []

@@ -45,12 +45,11 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
 
   func run() async throws {
     try await options.withClient { client in
-      if now { try await client.require(.dataRecords, options.callOptions) }
-      let wait = plan ? nil : try await waiting.serviceWait(client, options.settings)
+      let wait = plan ? nil : waiting.serviceWait(client, options.settings)
       for attempt in 1... {
         let old = try ClusterService(wire: try await client.service(name, options.callOptions))
         let spec = try changed(old.spec)
-        let prepared = try await client.prepared(spec, knownNodes: wait?.nodes, options.callOptions)
+        let prepared = try await client.prepared(spec, options.callOptions)
         let force = try force || renewAnonymousVolumes || resolvesAgain(old)
         if plan {
           return try await show(RolloutPlan(of: old, to: prepared.spec, force: force, at: .now), of: old, client)

@@ -26,9 +26,7 @@ struct StackExport: AsyncParsableCommand {
   }
 
   func run() async throws {
-    var answer = try await options.call(needing: .verification) {
-      try await $0.getStackFiles(.with { $0.name = name }, options: $1)
-    }
+    var answer = try await options.call { try await $0.getStackFiles(.with { $0.name = name }, options: $1) }
     let files = answer.files.files
     try write(files)
     let arguments = Self.arguments(for: answer.files)

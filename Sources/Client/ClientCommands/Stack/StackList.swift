@@ -49,19 +49,13 @@ struct StackList: AsyncParsableCommand {
   func run() async throws {
     try await watching.show(options.settings, kinds: [.service, .task, .stack]) { client in
       let stacks = Dictionary(grouping: try await client.allServices(options.callOptions), by: \.stack)
-      let summaries = try await summaries(client).indexed(by: \.name)
+      let summaries = try await client.call { try await $0.listStacks(.init(), options: options.callOptions) }
+        .stacks.indexed(by: \.name)
       let rows = stacks.compactMap { name, services in
         name.map { Row(identifier: $0, services: services, summary: summaries[$0] ?? .init()) }
       }
       .sorted(on: \.identifier)
       return try format.render(rows.map(\.message), rows: rows)
     }
-  }
-
-  /// Empty if the manager is older than 0.7.0.
-  private func summaries(_ client: WarrenClient) async throws -> [Warren_V1_StackSummary] {
-    do {
-      return try await client.call { try await $0.listStacks(.init(), options: options.callOptions) }.stacks
-    } catch let error as WarrenError where error.code == .unimplemented { return [] }
   }
 }

@@ -44,9 +44,7 @@ struct StackOutdated: AsyncParsableCommand {
   func run() async throws {
     let request = Warren_V1_CheckImagesRequest.with { $0.stack = name ?? "" }
     let answer = try await options.withClient { client in
-      try await client.call(needing: .resilience) {
-        try await $0.checkImages(request, options: options.settings.streamOptions)
-      }
+      try await client.call { try await $0.checkImages(request, options: options.settings.streamOptions) }
     }
     let checks = answer.checks.map(ImageCheck.init(wire:))
     let outdated = checks.filter { [.outdated, .newerTag].contains($0.state) }

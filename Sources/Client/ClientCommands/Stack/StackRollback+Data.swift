@@ -7,8 +7,6 @@ import WarrenProto
 
 extension StackRollback {
   func rollBackWithData(_ client: WarrenClient) async throws {
-    // Require a recent manager. An older one would treat a data rollback as a restore from a backup.
-    try await client.require((keep + replace).isEmpty ? .operability : .independence, options.callOptions)
     var request = try RestoreRequest(
       rollingBack: name, to: to, among: try await client.stack(name, options.callOptions).deploys)
     let (from, target) = (request.rollback?.from ?? 0, request.rollback?.to ?? 0)

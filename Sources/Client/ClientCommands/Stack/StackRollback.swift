@@ -36,7 +36,6 @@ struct StackRollback: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       if withData { return try await rollBackWithData(client) }
-      if !waiting.detach { try await client.require(.verification, options.callOptions) }
       let current = try await client.stack(name, options.callOptions).deploys.first
       let from = current?.number ?? 0
       let target = to ?? current?.previous ?? 0

@@ -32,7 +32,7 @@ struct StackUpdateCommand: AsyncParsableCommand {
     }
     try await options.withClient { client in
       let updates = UpdateWait(client, options.settings)
-      let started = try await updates.start(request)
+      let started = try await client.startUpdate(request, options.callOptions)
       if waiting.detach {
         let text = "Update of stack \(name) has begun; see: warren operation list\n"
         return try format.print(started, id: started.id, text: text)

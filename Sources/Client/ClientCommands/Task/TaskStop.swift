@@ -18,7 +18,7 @@ struct TaskStop: AsyncParsableCommand {
       let call = options.callOptions
       var task = try await client.task(id, call)
       let request = Warren_V1_EndRunRequest.with { $0.task = task.id }
-      _ = try await client.call(needing: .commands) { try await $0.endRun(request, options: call) }
+      _ = try await client.call { try await $0.endRun(request, options: call) }
       if task.status.state != .pending {
         task = try await RunWatch(client: client, options: options.settings, first: task).wait(until: .complete)
       }

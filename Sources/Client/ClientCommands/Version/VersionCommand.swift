@@ -19,7 +19,8 @@ struct VersionCommand: AsyncParsableCommand {
   func run() async throws {
     var fields = ["client": WarrenVersion.current]
     if server {
-      fields["server"] = try await options.call { try await $0.getClusterInfo(.init(), options: $1) }.version
+      let settings = options.settings.acceptingOldManagers
+      fields["server"] = try await settings.call { try await $0.getClusterInfo(.init(), options: $1) }.version
     }
     let text = "warren \(WarrenVersion.current)\n" + (fields["server"].map { "server \($0)\n" } ?? "")
     Terminal.write(try Output.render(Google_Protobuf_Struct(texts: fields), text: text, format: format.output))

@@ -28,9 +28,7 @@ struct VolumeAdopt: AsyncParsableCommand {
     }
     let (before, volume) = try await options.withClient { client in
       let before = try await client.allVolumes(options.callOptions).volumes
-      let answer = try await client.call(needing: .volumes) {
-        try await $0.adoptVolume(request, options: options.callOptions)
-      }
+      let answer = try await client.call { try await $0.adoptVolume(request, options: options.callOptions) }
       return (before, answer.volume)
     }
     let place = volume.nodeID.isEmpty ? "" : " on \(volume.nodeID)"

@@ -43,7 +43,7 @@ struct VolumeCreate: AsyncParsableCommand {
       }
       request.options[option.keyAndValue.key] = option.keyAndValue.value
     }
-    let volume = try await options.call(needing: .volumes) { try await $0.createVolume(request, options: $1) }.volume
+    let volume = try await options.call { try await $0.createVolume(request, options: $1) }.volume
     try format.print(volume, id: volume.id, text: "✓ Volume created: \(volume.name)\n  ID: \(volume.id)\n")
   }
 }

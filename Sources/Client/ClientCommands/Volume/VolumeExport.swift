@@ -67,7 +67,7 @@ struct VolumeExport: AsyncParsableCommand {
       return try await client.stream { stub in
         try await stub.exportVolume(request, options: options.streamOptions) { response in
           var total: Int64 = 0
-          var consistency = ExportConsistency.live(reason: "the manager runs an older version")
+          var consistency = ExportConsistency.live(reason: "the node did not report how it read the data")
           for try await message in response.messages {
             if message.hasConsistency { consistency = ExportConsistency(wire: message.consistency) }
             total = max(total, message.totalBytes)

@@ -31,7 +31,7 @@ struct VolumeFailover: AsyncParsableCommand {
       let isShared = (try? await client.volume(name, options.callOptions))?.hasShared == true
       let lines = Self.describe(plan, isShared: isShared).map(TextTable.singleLine)
       if dryRun { return try format.print(plan, id: name, text: lines.map { "\($0)\n" }.joined()) }
-      let serviceWait = try await waiting.serviceWait(client, options.settings)
+      let serviceWait = waiting.serviceWait(client, options.settings)
       for line in lines { Terminal.note(line) }
       if plan.hasAge {
         try confirmation.require("Fail over, and lose those writes?")

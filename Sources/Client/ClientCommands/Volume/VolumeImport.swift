@@ -41,8 +41,7 @@ struct VolumeImport: AsyncParsableCommand {
       $0.stripComponents = stripComponents
     }
     let answer = try await options.withClient { client in
-      if stripComponents > 0 { try await client.require(.dataRecords, options.callOptions) }
-      return try await client.importVolume(request, from: archive, options.streamOptions)
+      try await client.importVolume(request, from: archive, options.streamOptions)
     }
     let volume = answer.volume
     try format.print(volume, id: volume.id, text: "✓ Volume imported on \(volume.nodeID): \(volume.name)\n")

@@ -26,7 +26,7 @@ struct VolumeMove: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      let serviceWait = try await waiting.serviceWait(client, options.settings)
+      let serviceWait = waiting.serviceWait(client, options.settings)
       let start = { try await client.startMove(ofVolume: name, to: to, options.callOptions) }
       let wait = OperationWait(client: client, timeout: options.settings.timeout)
       let operation = try await waiting.detach ? ClusterOperation(wire: start()) : wait.run(start)

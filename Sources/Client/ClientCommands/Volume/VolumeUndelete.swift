@@ -31,9 +31,7 @@ struct VolumeUndelete: AsyncParsableCommand {
           $0.replace = replace
           $0.requestID = newRequestID()
         }
-        let answer = try await client.call(needing: .dataRecords) {
-          try await $0.undeleteVolume(request, options: options.callOptions)
-        }
+        let answer = try await client.call { try await $0.undeleteVolume(request, options: options.callOptions) }
         let volume = answer.volume
         try format.print(volume, id: volume.id, text: "✓ Volume undeleted on \(volume.nodeID): \(volume.name)\n")
         Terminal.notes(answer.notes)

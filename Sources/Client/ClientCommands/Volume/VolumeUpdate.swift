@@ -46,12 +46,7 @@ struct VolumeUpdate: AsyncParsableCommand {
       standby.fill(&$0)
     }
     let response = try await options.withClient { client in
-      // Require recent managers. An older leader would ignore the standby options, and still report success.
-      let level: FeatureLevel = standby.bandwidth == nil ? .availability : .verification
-      if standby.isWanted { try await client.require(level, options.callOptions) }
-      var response = try await client.call(needing: .safeguards) {
-        try await $0.updateVolume(request, options: options.callOptions)
-      }
+      var response = try await client.call { try await $0.updateVolume(request, options: options.callOptions) }
       // A standby has no size until it is first copied, so estimate its size as the sum of its volumes' sizes.
       let status = response.volume.standbyStatus
       for name in standby.isWanted && status.sizeBytes == 0 ? status.volumes : [] {

@@ -20,8 +20,7 @@ struct VolumeVerify: AsyncParsableCommand {
 
   func run() async throws {
     let last = try await options.withClient { client in
-      try await client.require(.verification, options.callOptions)
-      return try await client.stream { stub in
+      try await client.stream { stub in
         try await stub.verifyVolume(.with { $0.id = name }, options: options.streamOptions) { response in
           try await response.messages.first { $0.hasVerification }
         }

@@ -32,7 +32,7 @@ extension WarrenClient {
     }
   }
 
-  /// Whether the node has the layer. Also returns false if the call fails, as it does with an older manager.
+  /// Whether the node has the layer. Also returns false if the call fails.
   private func hasLayer(_ digest: Digest, on node: String) async -> Bool {
     let request = Warren_V1_FindLayerRequest.with {
       $0.nodeID = node

@@ -17,7 +17,7 @@ extension WarrenClient {
   }
 
   /// Builds an image archive that adds the tag `name` to an image that the node already has. The archive holds only an
-  /// index. Its descriptor has size -1, so the node looks up the real descriptor; an older node refuses the archive.
+  /// index. Its descriptor has size -1, so the node looks up the real descriptor.
   static func archive(naming image: Warren_V1_Image, _ name: String) throws -> [UInt8] {
     let digest = try Digest(image.digest)
     var entry = Descriptor(mediaType: MediaType.ociManifest, digest: digest, size: -1)

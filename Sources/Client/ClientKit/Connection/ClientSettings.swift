@@ -1,4 +1,4 @@
-package import ClusterModel
+import ClusterModel
 package import GRPCCore
 package import WarrenAPI
 
@@ -10,6 +10,7 @@ package struct ClientSettings: Sendable {
   /// Whether reads may be answered by a manager that has no quorum.
   package var mayBeStale = false
   package var timeout: Duration?
+  private var checksVersions = true
 
   package init(
     socket: String? = nil, manager: String? = nil, context: String? = nil, mayBeStale: Bool = false,
@@ -22,13 +23,21 @@ package struct ClientSettings: Sendable {
     self.timeout = timeout
   }
 
+  /// These settings without the check of `ManagerVersions`. Only for calls that every release understands alike.
+  package var acceptingOldManagers: ClientSettings {
+    var settings = self
+    settings.checksVersions = false
+    return settings
+  }
+
   /// Runs `body` with a connection to the cluster.
   package func withClient<Result: Sendable>(
     patience: Duration = .seconds(2), _ body: (WarrenClient) async throws -> Result
   )
     async throws -> Result
   {
-    try await target().withClient(patience: patience, mayBeStale: mayBeStale, loginTimeout: timeout, body)
+    try await target().withClient(
+      patience: patience, mayBeStale: mayBeStale, loginTimeout: timeout, checksVersions: checksVersions, body)
   }
 
   package func target() async throws -> ClusterTarget {
@@ -37,12 +46,9 @@ package struct ClientSettings: Sendable {
 
   /// Connects for a single call. `body` gets `callOptions`.
   package func call<Result: Sendable>(
-    needing level: FeatureLevel? = nil, _ body: (WarrenClient.Stub, CallOptions) async throws -> Result
+    _ body: (WarrenClient.Stub, CallOptions) async throws -> Result
   ) async throws -> Result {
-    try await withClient { client in
-      guard let level else { return try await client.call { try await body($0, callOptions) } }
-      return try await client.call(needing: level) { try await body($0, callOptions) }
-    }
+    try await withClient { client in try await client.call { try await body($0, callOptions) } }
   }
 
   /// The options for unary calls, which time out after a minute by default.

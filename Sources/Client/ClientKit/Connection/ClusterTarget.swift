@@ -72,9 +72,19 @@ package enum ClusterTarget: Sendable {
   }
 
   /// Runs `body` with a connection to the cluster.
+  /// - Parameter checksVersions: whether to refuse a cluster with a manager older than the previous release.
   package func withClient<Result: Sendable>(
     patience: Duration = .seconds(2), mayBeStale: Bool = false, loginTimeout: Duration? = nil,
-    _ body: (WarrenClient) async throws -> Result
+    checksVersions: Bool = true, _ body: (WarrenClient) async throws -> Result
+  ) async throws -> Result {
+    try await connect(patience: patience, mayBeStale: mayBeStale, loginTimeout: loginTimeout) { client in
+      if checksVersions { try await ManagerVersions.check(client, timeout: loginTimeout) }
+      return try await body(client)
+    }
+  }
+
+  private func connect<Result: Sendable>(
+    patience: Duration, mayBeStale: Bool, loginTimeout: Duration?, _ body: (WarrenClient) async throws -> Result
   ) async throws -> Result {
     switch self {
     case .sockets(let sockets):

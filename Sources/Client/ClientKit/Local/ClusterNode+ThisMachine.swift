@@ -21,8 +21,6 @@ extension [ClusterNode] {
   package var localNode: NodeID? { first(where: \.runsTasksOnThisMachine)?.id }
   package var readyWorkers: [ClusterNode] { filter { $0.isWorker && $0.state == .ready } }
 
-  package func managersSupport(_ level: FeatureLevel) -> Bool { (try? level.require(ofManagersAmong: self)) != nil }
-
   /// Picks the node to load images on: this machine if it is a ready worker, otherwise any ready worker.
   package func imageNode() throws(WarrenError) -> ClusterNode {
     if let node = readyWorkers.first(where: \.runsTasksOnThisMachine) ?? readyWorkers.first { return node }

@@ -40,7 +40,9 @@ extension CompletionKind {
       else { return [] }
       let names = try? await SudoPassword.$mayAsk.withValue(false) {
         // An SSH login often takes longer than the call's timeout, so the login gets a separate timeout.
-        try await options.settings.target().withClient(patience: .zero, loginTimeout: .seconds(5)) {
+        try await options.settings.target().withClient(
+          patience: .zero, loginTimeout: .seconds(5), checksVersions: false
+        ) {
           try await fetch($0, options.callOptions)
         }
       }

@@ -1,5 +1,5 @@
 import ArgumentParser
-package import ClusterModel
+import ClusterModel
 import CommandKit
 package import GRPCCore
 import ProgramSupport
@@ -51,9 +51,9 @@ extension GlobalOptions {
   }
 
   package func call<Result: Sendable>(
-    needing level: FeatureLevel? = nil, _ body: (WarrenClient.Stub, CallOptions) async throws -> Result
+    _ body: (WarrenClient.Stub, CallOptions) async throws -> Result
   ) async throws -> Result {
-    try await settings.call(needing: level, body)
+    try await settings.call(body)
   }
 }
 

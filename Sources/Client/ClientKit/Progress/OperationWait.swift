@@ -90,7 +90,6 @@ package struct OperationWait {
     var nextCall = clock.now
     var lastAnswer = clock.now
     var answer = first
-    var wait: Duration? = Self.progressInterval
     var printed: Set<String> = []
     while true {
       let operation = try ClusterOperation(wire: answer)
@@ -100,15 +99,12 @@ package struct OperationWait {
       }
       if operation.isFinished { return operation }
       bar.show(answer.progress, answer.doneBytes, of: answer.totalBytes)
-      // This pauses only after an error, or with an older manager, which answers at once.
+      // This pauses only after an error.
       try await clock.sleep(until: nextCall)
       nextCall = clock.now + Self.progressInterval
       do {
-        answer = try await client.operation(first.id, wait: wait, Self.callOptions)
+        answer = try await client.operation(first.id, wait: Self.progressInterval, Self.callOptions)
         lastAnswer = clock.now
-      } catch let error as WarrenError where error.code == .permissionDenied && wait != nil {
-        // An older manager refuses a field that it does not know, except from an administrator.
-        wait = nil
       } catch let error as WarrenError where [.unavailable, .deadlineExceeded].contains(error.code) {
         guard clock.now < lastAnswer + Self.outageLimit else {
           throw Self.stoppedWaiting(for: operation, .unavailable, error.message)

@@ -19,18 +19,13 @@ package final class SSHTunnel: ManagerTunnel {
   /// O_PATH, which Swift does not import.
   private static let openPathOnly: Int32 = 0o10000000
 
-  /// A Perl script that stands in for `warren dial-stdio` on managers before 0.4.0. Debian and Ubuntu always have Perl.
-  private static let olderManagerRelay = [
-    #"use IO::Socket::UNIX; $s = IO::Socket::UNIX->new(Peer => shift) or die "no manager answers: $!\n";"#,
-    #"$| = 1; print "warren: connected\n"; $child = fork; ($in, $out) = $child ? ($s, *STDOUT) : (*STDIN, $s);"#,
-    #"while (sysread $in, $bytes, 65536) { print {$out} $bytes } $s->shutdown(2); kill 15, $child if $child"#,
-  ].joined(separator: " ")
-
   private static func dial(sudo: String) -> String {
     [
       #"PATH=$PATH:/usr/local/bin; S=; [ -w "$0" ] || [ "$(id -u)" = 0 ] || S="sudo -n";"#,
-      #"\#(sudo) warren dial-stdio "$0" --cluster "$2"; status=$?;"#,
-      #"[ $status = 2 ] || exit $status; exec $S perl -e "$1" "$0""#,
+      #"\#(sudo) warren dial-stdio "$0" --cluster "$1"; status=$?;"#,
+      // A usage error means that the installed release lacks the command.
+      #"[ $status != 2 ] || echo 'its Warren is older than \#(WarrenVersion.previous), see the upgrade guide' >&2;"#,
+      "exit $status",
     ].joined(separator: " ")
   }
 
@@ -166,7 +161,7 @@ package final class SSHTunnel: ManagerTunnel {
     let socket = destination.socket ?? DaemonSocket.defaultPath
     let password = SudoPassword.line(for: destination)
     let script = Self.dial(sudo: password == nil ? "$S" : SudoPassword.command)
-    let remote = ["sh", "-c", script, socket, Self.olderManagerRelay, cluster]
+    let remote = ["sh", "-c", script, socket, cluster]
     // Make ssh ignore Ctrl-C, because cleanup may still need the connection. ssh exits when its stdin is closed.
     let arguments =
       ["-c", #"trap '' INT; exec "$@""#, "ssh", try SSHDestination.program()] + destination.arguments(running: remote)

@@ -43,7 +43,6 @@ package struct ContainerCopy: Sendable {
     if localPath == "-", (isUpload ? Terminal.Stream.input : .output).isTerminal {
       throw WarrenError(.invalidArgument, "- stands for a tar archive, which is not for a terminal; use a pipe")
     }
-    try await client.require(.commands, options.callOptions)
     let tasks = try targets(among: try await choice.tasks(of: service, client: client, options: options))
     if isUpload, let task = tasks.first(where: \.status.stopped),
       try await client.service(task.serviceID, options.callOptions).revision != task.revision

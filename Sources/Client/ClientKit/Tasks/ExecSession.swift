@@ -28,7 +28,6 @@ package struct ExecSession: Sendable {
 
   /// - Returns: the command's exit code.
   package func run(client: WarrenClient, options: ClientSettings) async throws -> Int32 {
-    if detaches { try await client.require(.verification, options.callOptions) }
     let task = choice == .any ? nil : try await choice.tasks(of: service, client: client, options: options).first
     let start = start(in: taskID ?? task?.id)
     let raw = tty && passesInput ? RawTerminal() : nil

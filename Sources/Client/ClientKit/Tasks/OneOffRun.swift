@@ -37,7 +37,7 @@ package struct OneOffRun {
     var request = try request()
     let nodes = try await client.clusterNodes(options.callOptions)
     request.localNodeID = nodes.localNode?.rawValue ?? ""
-    let answer = try await client.call(needing: .commands) { [request] in
+    let answer = try await client.call { [request] in
       try await $0.startRun(request, options: options.callOptions)
     }
     try [Finding](wire: answer.findings).printAboutData()

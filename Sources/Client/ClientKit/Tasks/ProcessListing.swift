@@ -27,7 +27,6 @@ package enum ProcessListing {
     of services: [String], format: OutputFormat = .table, quiet: Bool = false, client: WarrenClient,
     options: ClientSettings
   ) async throws {
-    try await client.require(.commands, options.callOptions)
     let tasks = try await TaskChoice.running(of: services, client: client, options: options)
     try await show(tasks: tasks, format: format, quiet: quiet, client: client, options: options)
   }

@@ -141,11 +141,10 @@ export function taskStatus({ status, nodeDown }) {
 }
 
 /** The worst condition of the service, or else the state that the managers give it. */
-export function serviceStatus({ spec, tally, state: own }) {
+export function serviceStatus({ spec, state: own }) {
   const found = state.status?.conditions?.find(({ subject }) => subject.kind === 'service' && subject.name === spec.name);
   if (found) return [word(found.severity) === 'critical' ? 'bad' : 'warn', found.kind.replaceAll('-', ' ')];
-  // Managers of 0.6.0 give none.
-  return own ? [word(own.level).replace('warning', 'warn'), own.text] : ['idle', `${tally.running ?? 0} running`];
+  return [word(own.level).replace('warning', 'warn'), own.text];
 }
 
 export const isDown = (node) => word(node.state) === 'down';

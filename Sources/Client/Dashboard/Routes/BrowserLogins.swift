@@ -71,7 +71,7 @@ final class BrowserLogins: Sendable {
   /// Asks the manager which user the token belongs to.
   func session(of token: String) async throws -> (DashboardCluster, DashboardCaller) {
     let connect = try connection(with: token)
-    var caller: Warren_V1_GetCallerResponse?
+    var caller = Warren_V1_GetCallerResponse()
     do {
       try await connect { caller = try await $0.caller(Self.call) }
     } catch let error as WarrenError where error.code == .unauthenticated {

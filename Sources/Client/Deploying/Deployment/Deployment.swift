@@ -12,12 +12,10 @@ package struct Deployment {
   private let options: ClientSettings
   package let nodes: [ClusterNode]
 
-  /// - Throws: `failedPrecondition` if any manager is too old to process deploys. The error names those managers.
   package init(_ client: WarrenClient, _ options: ClientSettings) async throws {
     self.client = client
     self.options = options
     nodes = try await client.clusterNodes(options.callOptions)
-    try FeatureLevel.verification.require(ofManagersAmong: nodes)
   }
 
   /// Makes a dry run of the request, and returns the leader's notes and warnings without printing them.
@@ -25,7 +23,7 @@ package struct Deployment {
   package func findings(about request: DeployRequest) async throws -> [Finding] {
     let paths = try await readPaths(of: request.documents)
     var wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
-    wire.intent.guardDocker = nodes.managersSupport(.survival)
+    wire.intent.guardDocker = true
     return try await findings(about: wire)
   }
 
@@ -52,9 +50,7 @@ package struct Deployment {
       try update.requireSuccess()
       return response
     }
-    // A leader before 0.5.0 reports the changes and warnings only in its answer to a dry run.
-    let mayNeedNoFiles = paths.mounted.isEmpty || paths.mayAllBeDirectories && nodes.managersSupport(.operability)
-    guard mayNeedNoFiles, nodes.managersSupport(.resilience) else {
+    guard paths.mounted.isEmpty || paths.mayAllBeDirectories else {
       return try await commit(submit(request, paths, isDryRun: true))
     }
     let plan = try await submit(request, paths, isDryRun: false)
@@ -95,12 +91,7 @@ package struct Deployment {
     // A deployer's request with this field is refused, so set it only where it matters.
     let isGuarded = nodes.contains { $0.faults?.unfinishedTakeovers.contains(wire.stack) == true }
     if request.ignoresDocker, isGuarded { wire.intent.ignoreDocker = true }
-    wire.intent.guardDocker = !request.ignoresDocker && nodes.managersSupport(.survival)
-    // Require recent managers. An older leader would store newer service fields, but never act on them.
-    for level in [FeatureLevel.resilience, .independence]
-    where paths.set.services.contains(where: { $0.spec.requiredFeatureLevel >= level }) {
-      try level.require(ofManagersAmong: nodes)
-    }
+    wire.intent.guardDocker = !request.ignoresDocker
     return wire
   }
 
@@ -146,10 +137,7 @@ package struct Deployment {
         records.configTargets[spec.name.lowercased()] = spec.task.container.configs.map(\.target)
       }
     }
-    var home: LocalPaths.Home?
-    if let local, local.description.featureLevel >= .compose {
-      home = LocalPaths.Home(node: local.id, isOnlyWorker: nodes.count { $0.isWorker } == 1)
-    }
+    let home = local.map { LocalPaths.Home(node: $0.id, isOnlyWorker: nodes.count { $0.isWorker } == 1) }
     return LocalPaths(set, records: records, home: home)
   }
 
@@ -192,7 +180,7 @@ package struct Deployment {
       $0.deploy = plan.request
       $0.mountChanges = changes.map(\.wire)
     }
-    let rehearsal = try await updates.wait(for: updates.start(request))
+    let rehearsal = try await updates.wait(for: client.startUpdate(request, options.callOptions))
     do throws(WarrenError) { try rehearsal.requireSuccess() } catch {
       guard let update = rehearsal.update, update.fault.isEmpty else { throw error }
       // The leader gives up on a node that stays away with `unavailable`.

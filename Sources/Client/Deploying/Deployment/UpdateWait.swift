@@ -4,7 +4,7 @@ import CommandKit
 package import WarrenAPI
 package import WarrenProto
 
-/// Starts and follows the cluster operation behind `stack update` or `--rehearse`. Prints only to stderr.
+/// Follows the cluster operation behind `stack update` or `--rehearse`. Prints only to stderr.
 package struct UpdateWait {
   private let client: WarrenClient
   private let options: ClientSettings
@@ -12,12 +12,6 @@ package struct UpdateWait {
   package init(_ client: WarrenClient, _ options: ClientSettings) {
     self.client = client
     self.options = options
-  }
-
-  package func start(_ request: Warren_V1_StartUpdateRequest) async throws -> Warren_V1_Operation {
-    // An older manager would ignore the names, and copy everything.
-    if !request.noCopy.isEmpty { try await client.require(.independence, options.callOptions) }
-    return try await client.startUpdate(request, options.callOptions)
   }
 
   /// - Returns: the operation when it has finished, whatever its result.

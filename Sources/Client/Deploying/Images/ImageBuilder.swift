@@ -175,8 +175,7 @@ package struct ImageBuilder {
     guard service.namesImage, !service.image.contains("@") else { return }
     let name = try ImageReference(service.image)
     guard let image = copies.first, inventory.newestCopy(of: "\(name)")?.digest != image.digest else { return }
-    let caller = try? await client.call { try await $0.getCaller(.init(), options: options.callOptions) }
-    guard let caller, caller.role != .deployer else { return }
+    guard try await client.caller(options.callOptions).role != .deployer else { return }
     try await client.tagImage(image, as: "\(name)", options.streamOptions)
   }
 

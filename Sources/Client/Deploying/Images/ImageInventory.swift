@@ -96,8 +96,6 @@ extension WarrenClient {
   package func removeImages(
     _ copies: [Warren_V1_Image], _ options: CallOptions
   ) async throws -> (removed: [String], inUse: [String]) {
-    // Require a recent manager. An older one would remove all unused images instead of only these.
-    try await require(.verification, options)
     var inUse: Set<String> = []
     for (node, images) in Dictionary(grouping: copies, by: \.nodeID) {
       var request = Warren_V1_PruneImagesRequest()

@@ -13,19 +13,10 @@ package struct PreparedSpec {
 
 extension WarrenClient {
   /// Returns the spec with its secrets resolved to their current versions, and prints any warnings about it.
-  ///
-  /// Call this before sending a spec. It throws if a manager is too old for the spec, because that manager would
-  /// silently ignore the newer fields when it starts the containers.
-  /// - Parameter knownNodes: the cluster's nodes, if the caller has read them already.
-  package func prepared(
-    _ spec: ServiceSpec, knownNodes: [ClusterNode]? = nil, _ options: CallOptions
-  ) async throws -> PreparedSpec {
-    var nodes = knownNodes ?? []
+  package func prepared(_ spec: ServiceSpec, _ options: CallOptions) async throws -> PreparedSpec {
     let hasPaths = spec.task.container.mounts.contains { $0.kind == .bind }
-    // Named volumes need recent managers. Older ones may let a new volume hide existing data of the same name.
-    let level = max(spec.requiredFeatureLevel, spec.task.namedVolumes.isEmpty ? .base : .dataRecords)
-    if knownNodes == nil, level > .secrets || hasPaths { nodes = try await clusterNodes(options) }
-    try level.require(ofManagersAmong: nodes)
+    let needsNodes = hasPaths || !spec.task.container.devices.isEmpty || !spec.task.placement.constraints.isEmpty
+    let nodes = needsNodes ? try await clusterNodes(options) : []
     Terminal.warnings(spec.warnings(among: nodes))
     let pinned = try await pinningSecrets(of: spec, options)
     return PreparedSpec(spec: pinned, localNodeID: hasPaths ? nodes.localNode?.rawValue ?? "" : "")

@@ -20,7 +20,7 @@ extension WarrenClient {
     let all = try await allTasks(of: services, currentOnly: true, options)
     let tasks = Dictionary(grouping: all.filter { !$0.hasRun }, by: \.serviceID)
     let reported = Set(findings.filter { $0.kind == .dataLeftBehind }.map(\.object.name))
-    let anonymous = try await volumesIfAny(project: services.commonStack, options)
+    let anonymous = try await allVolumes(project: services.commonStack, options).volumes
       .filter { $0.hasOwner && $0.disposal == .unspecified }
     let volumes = Dictionary(grouping: anonymous.filter { !reported.contains($0.name) }, by: \.owner.serviceName)
     for service in services {

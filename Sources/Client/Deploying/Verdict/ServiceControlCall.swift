@@ -60,7 +60,6 @@ package struct ServiceControlCall {
 
   /// Signals the first process of each running task. If one task is unreachable, the others still get the signal.
   private func send(_ signal: String, to services: [String]) async throws {
-    try await client.require(.commands, options.callOptions)
     let tasks = try await TaskChoice.running(of: services, client: client, options: options)
     if tasks.isEmpty { return Terminal.note("No task is running; no signal was sent") }
     var failure: WarrenError?

@@ -1,38 +1,27 @@
 package import ClientKit
-package import ClusterModel
+import ClusterModel
 import CommandKit
 import GRPCCore
 package import WarrenAPI
 package import WarrenProto
 
-/// Waits until the leader reports whether a change to one service has succeeded. Create this before making the change:
-/// if the managers are too old to report, the initializer throws while nothing has been stored yet.
+/// Waits until the leader reports whether a change to one service has succeeded.
 ///
 /// A wait throws `failedPrecondition` if the change failed, `notFound` if someone deletes the service,
 /// `deadlineExceeded` on a timeout, or `cancelled` after Ctrl-C.
 package struct ServiceWait {
   private let client: WarrenClient
   private let options: ClientSettings
-  package let nodes: [ClusterNode]
 
-  /// - Parameter canDetach: whether the command has `--detach`, which the error then suggests.
-  /// - Throws: `failedPrecondition` naming the managers to upgrade.
-  package init(_ client: WarrenClient, _ options: ClientSettings, canDetach: Bool) async throws {
+  package init(_ client: WarrenClient, _ options: ClientSettings) {
     self.client = client
     self.options = options
-    nodes = try await client.clusterNodes(options.callOptions)
-    do {
-      try FeatureLevel.verification.require(ofManagersAmong: nodes)
-    } catch {
-      guard canDetach else { throw error }
-      throw WarrenError(error.code, "\(error.message), or add --detach to go on without waiting", reason: error.reason)
-    }
   }
 
   /// Returns a note for each down node that has a task of the service, because scaling does not wait for down nodes.
   /// Call this before scaling down, which immediately deletes the surplus tasks on those nodes from the store.
   package func notesOnDownNodes(ofService name: String) async throws -> [String] {
-    let down = Set(nodes.filter { $0.state == .down }.map(\.id.rawValue))
+    let down = Set(try await client.allNodes(options.callOptions).filter { $0.state == .down }.map(\.id))
     if down.isEmpty { return [] }
     let tasks = try await unlessMissing {
       try await client.allTasks(service: name, currentOnly: true, options.callOptions)

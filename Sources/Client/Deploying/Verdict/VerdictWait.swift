@@ -16,8 +16,7 @@ package struct VerdictWait {
   private let client: WarrenClient
   private let options: ClientSettings
   private let rolling: [ApplyResult]
-  /// The request that each poll sends. Older leaders ignore its `watch` field, so a command that sets the field must
-  /// require `FeatureLevel.verification`.
+  /// The request that each poll sends.
   package var request = Warren_V1_CheckDeployRequest()
   /// Whether SIGINT and SIGTERM end the wait. Set this to false if the caller handles them.
   package var endsOnSignal = true
@@ -103,7 +102,7 @@ package struct VerdictWait {
   }
 
   /// Asks for the verdict until it is final. The leader holds each answer back until it has news. The growing pauses
-  /// are for a leader before 0.6.0, which answers at once, and for the time without a leader.
+  /// are for the time without a leader.
   private func poll(_ observe: (Seen) -> Void) async throws {
     var request = request
     var display = VerdictDisplay(isForOneService: subject.service != nil)

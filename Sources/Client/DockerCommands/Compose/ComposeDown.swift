@@ -45,7 +45,7 @@ struct ComposeDown: AsyncParsableCommand {
       choice.add(specs.filter { services.isEmpty || services.map(project.serviceName).contains($0.name) })
       choice.externals = Set(declared?.externals.filter { $0.kind == .volume }.map(\.name) ?? [])
       let ownVolumes = { [choice] in
-        try await client.volumesIfAny(project: project.name, options.callOptions).filter(choice.belongsToStack)
+        try await client.allVolumes(project: project.name, options.callOptions).volumes.filter(choice.belongsToStack)
       }
       let own = volumes ? try await ownVolumes() : []
       // The managers can delete the volumes by themselves only if none of the stack's volumes has to stay.

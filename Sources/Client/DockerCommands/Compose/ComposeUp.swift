@@ -91,7 +91,6 @@ struct ComposeUp: AsyncParsableCommand {
     let project = files.project
     let scope = try scope(in: project)
     try await project.options.withClient { client in
-      if renewAnonVolumes { try await client.require(.independence, project.options.callOptions) }
       var request = try ProjectDeploy.request(
         for: files, replicas: replicas(), preparing, runsOnce: attaching.exitCodeFrom, isDryRun: dryRun)
       request.rehearses = rehearse

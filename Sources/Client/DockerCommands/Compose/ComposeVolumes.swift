@@ -18,7 +18,7 @@ struct ComposeVolumes: AsyncParsableCommand {
     let project = try Project(common, naming: services)
     try await project.options.withClient { client in
       let names = Set(try await project.deployed(services, client).map(\.spec.name))
-      let volumes = try await client.volumesIfAny(project.options.callOptions).filter {
+      let volumes = try await client.allVolumes(project.options.callOptions).volumes.filter {
         $0.labels[ServiceSpec.stackLabel] == project.name && !$0.hasOwner
           && (services.isEmpty || $0.services.contains(where: names.contains))
       }

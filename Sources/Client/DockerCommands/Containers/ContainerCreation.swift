@@ -59,7 +59,6 @@ struct ContainerCreation {
     request.noStart = purpose == .wait
     request.localNodeID = try await client.prepared(spec, options.callOptions).localNodeID
     request.requestID = newRequestID()
-    if request.noStart { try FeatureLevel.independence.require(ofManagersAmong: index.nodes) }
     let answer = try await client.call { [request] in try await $0.createService(request, options: options.callOptions)
     }
     try [Finding](wire: answer.findings).printAboutData()
@@ -151,7 +150,7 @@ struct ContainerCreation {
   }
 
   private func noteEarlierVolumes(of spec: ServiceSpec) async throws {
-    let earlier = try await client.volumesIfAny(options.callOptions).filter {
+    let earlier = try await client.allVolumes(options.callOptions).volumes.filter {
       $0.owner.serviceName == spec.name && !$0.owner.renewed
         && spec.task.container.mount(at: $0.owner.target)?.source.isEmpty != false
     }

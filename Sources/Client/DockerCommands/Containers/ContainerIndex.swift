@@ -136,13 +136,9 @@ struct ContainerIndex {
     if runs.isEmpty { return }
     var request = Warren_V1_EndRunRequest()
     request.remove = removing
-    // An older manager can only stop a run with the run's own settings.
-    if seconds != nil || !signal.isEmpty { try FeatureLevel.survival.require(ofManagersAmong: nodes) }
-    if (try? FeatureLevel.survival.require(ofManagersAmong: nodes)) != nil {
-      request.control.kill = removing
-      request.control.signal = signal
-      if let seconds { request.control.grace = StopTimeout.grace(seconds: seconds).wire }
-    }
+    request.control.kill = removing
+    request.control.signal = signal
+    if let seconds { request.control.grace = StopTimeout.grace(seconds: seconds).wire }
     for run in runs {
       request.task = run.id.rawValue
       _ = try await client.call { [request] in try await $0.endRun(request, options: options.callOptions) }

@@ -54,7 +54,7 @@ struct Inspection {
         switch kind {
         case .container: try index.lookUp(name).map(describe)
         case .image: images.find(name).first.map(describe)
-        case .volume: try await client.volumesIfAny(call).first { $0.name == name }.map(describe)
+        case .volume: try await client.allVolumes(call).volumes.first { $0.name == name }.map(describe)
         case .network: try await client.allNetworks(call).first { $0.name == name || $0.id == name }.map(describe)
         }
       if let found { return found }

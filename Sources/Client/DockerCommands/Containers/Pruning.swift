@@ -104,7 +104,7 @@ struct Pruning {
 
   private func pruneVolumes(includingNamed: Bool) async throws -> [String] {
     // Docker never prunes a volume with options, such as an NFS mount.
-    let unused = try await index.client.volumesIfAny(index.options.callOptions).filter {
+    let unused = try await index.client.allVolumes(index.options.callOptions).volumes.filter {
       $0.isPrunable(includingNamed: includingNamed) && $0.options.isEmpty
         && filter.passes(createdAt: $0.meta.createdAt, labels: $0.composeLabels)
     }
@@ -117,8 +117,6 @@ struct Pruning {
     func prune(_ request: Warren_V1_PruneImagesRequest) async throws -> Warren_V1_PruneImagesResponse {
       try await index.client.call { try await $0.pruneImages(request, options: index.options.streamOptions) }
     }
-    // Refuse an older manager, which would remove images that a rollback needs, and would do so even in a dry run.
-    try await index.client.require(.verification, index.options.callOptions)
     // Without a filter, the nodes also remove what failed pulls have left.
     var all = Warren_V1_PruneImagesRequest()
     all.allNodes = true

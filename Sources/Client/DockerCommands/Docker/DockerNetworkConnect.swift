@@ -83,7 +83,7 @@ extension ContainerIndex {
       throw WarrenError(.notFound, "No such network: \(network); see 'warren docker network ls'")
     }
     try change(&spec, found.name)
-    let wait = try await ServiceWait(client, options, canDetach: false)
+    let wait = ServiceWait(client, options)
     var request = Warren_V1_UpdateServiceRequest()
     request.id = old.id
     request.version = old.meta.version

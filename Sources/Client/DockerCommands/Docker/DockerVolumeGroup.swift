@@ -53,7 +53,7 @@ struct DockerVolumeLs: AsyncParsableCommand {
 
   func run() async throws {
     try await ContainerIndex.connected { index in
-      try list.print(volumes: try await index.client.volumesIfAny(index.options.callOptions), in: index)
+      try list.print(volumes: try await index.client.allVolumes(index.options.callOptions).volumes, in: index)
     }
   }
 }

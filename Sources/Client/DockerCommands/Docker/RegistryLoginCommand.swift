@@ -37,9 +37,7 @@ package struct RegistryLoginCommand: AsyncParsableCommand {
     }
     let login = try await options.withClient { client in
       do {
-        return try await client.call(needing: .secrets) {
-          try await $0.createSecret(create, options: options.callOptions)
-        }.secret
+        return try await client.call { try await $0.createSecret(create, options: options.callOptions) }.secret
       } catch let error as WarrenError where error.code == .alreadyExists {
         return try await client.call { try await $0.updateSecret(update, options: options.callOptions) }.secret
       }

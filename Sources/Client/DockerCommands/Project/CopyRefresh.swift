@@ -19,14 +19,13 @@ struct CopyRefresh {
   /// - Returns: the ids of the services that now run new tasks, and so need no restart.
   func run(for services: [Warren_V1_Service]) async throws -> Set<String> {
     try await noteUnsentFiles(of: services)
-    var request = try await request(for: services)
-    if request.changes.isEmpty { return [] }
+    guard var request = try await request(for: services) else { return [] }
     // A deploy changes more than a restart should, so deploy only the services whose files have changed.
     let revisions = Dictionary(services.map { ($0.spec.name, $0.revision) }) { first, _ in first }
     let plan = try await client.apply(request, isDryRun: true, options.callOptions)
     let changed = plan.services.filter { $0.revision != revisions[$0.spec.name] }
-    request.changes.removeAll { change in !changed.contains { $0.spec.name == change.spec.name } }
-    if request.changes.isEmpty { return [] }
+    request.intent.scope.names.removeAll { name in !changed.contains { $0.spec.name == name } }
+    if request.intent.scope.names.isEmpty { return [] }
     // Services that mount the same file share one config, so a new version of the config replaces the containers of all
     // those services.
     let others = try updated(.service, in: plan).filter { name in !changed.contains { $0.spec.name == name } }
@@ -44,40 +43,60 @@ struct CopyRefresh {
     return Set(running.map(\.id))
   }
 
-  private func request(for services: [Warren_V1_Service]) async throws -> Warren_V1_ApplyServicesRequest {
-    var request = Warren_V1_ApplyServicesRequest()
+  /// Returns nil if none of the services has a copy that can be sent from here.
+  private func request(for services: [Warren_V1_Service]) async throws -> Warren_V1_ApplyServicesRequest? {
     var users = try services.filter { !$0.deleting }.map(ClusterService.init(wire:)).filter { service in
       let container = service.spec.task.container
       return !container.configs.isEmpty || container.mounts.contains { $0.kind == .tmpfs && $0.readOnly }
     }
-    if users.isEmpty { return request }
+    if users.isEmpty { return nil }
     let nodes = try await client.clusterNodes(options.callOptions)
     for service in users where try await staysWithOriginals(service, among: nodes) {
       users.removeAll { $0.id == service.id }
     }
-    guard !users.isEmpty, let declared = readFiles() else { return request }
+    guard !users.isEmpty, let declared = readFiles() else { return nil }
     let local = nodes.first(where: \.runsTasksOnThisMachine)
     let paths = LocalPaths(declared, home: local.map { LocalPaths.Home(node: $0.id, isOnlyWorker: false) })
-    var unsent: Set<String> = []
+    var specs: [ServiceSpec] = []
     for service in users {
       var spec = service.spec
       Terminal.warnings(paths.refreshCopies(in: &spec, from: declared))
-      guard spec != service.spec else { continue }
-      unsent.formUnion(spec.task.container.configs.filter { !$0.isPinned }.map(\.name))
-      request.changes.append(
-        .with {
-          $0.spec = spec.wire
-          $0.version = service.meta.version
-        })
+      if spec != service.spec { specs.append(spec) }
     }
-    request.stack = project.name
-    // Mark all services inactive, so that the deploy does not orphan them, change their images or start them.
-    request.inactiveServices = try await project.deployed(withOrphans: true, client).map(\.spec.name)
-    addConfigs(unsent, of: paths.set, to: &request)
+    let unsent = specs.flatMap(\.task.container.configs).filter { !$0.isPinned }.map(\.name)
+    if specs.isEmpty { return nil }
+    var request = try await request(for: specs, configs: Set(unsent), of: paths.set)
+    // With their versions, these specs cannot undo a deploy that lands meanwhile.
+    for (index, spec) in specs.enumerated() {
+      request.intent.services[index].version = users.first { $0.spec.name == spec.name }?.meta.version ?? 0
+    }
     return request
   }
 
-  private func addConfigs(_ names: Set<String>, of set: DocumentSet, to request: inout Warren_V1_ApplyServicesRequest) {
+  /// Returns the intent to store these specs as they are.
+  static func intent(for specs: [ServiceSpec]) -> Warren_V1_DeployIntent {
+    // A deploy of all of an intent's services ends the hold that a rollback has put on `stack follow`, and a restart
+    // must not. So the intent has one more service, which is outside its scope and is never created.
+    let unused = ServiceSpec(name: "outside-the-scope", task: TaskSpec(container: ContainerSpec(image: "none")))
+    return .with {
+      $0.scope.names = specs.map(\.name)
+      $0.services = (specs + [unused]).map { spec in
+        .with {
+          $0.spec = spec.wire
+          $0.statesPullPolicy = true
+        }
+      }
+    }
+  }
+
+  private func request(
+    for specs: [ServiceSpec], configs names: Set<String>, of set: DocumentSet
+  ) async throws -> Warren_V1_ApplyServicesRequest {
+    var request = Warren_V1_ApplyServicesRequest()
+    request.stack = project.name
+    request.intent = Self.intent(for: specs)
+    // Mark all services inactive, so that the deploy does not orphan them, change their images or start them.
+    request.inactiveServices = try await project.deployed(withOrphans: true, client).map(\.spec.name)
     request.secrets = set.secrets.filter { $0.kind == .config && names.contains($0.name) }.map { config in
       .with {
         $0.kind = .config
@@ -86,6 +105,7 @@ struct CopyRefresh {
         $0.data = .init(config.data)
       }
     }
+    return request
   }
 
   private func updated(_ kind: ObjectName.Kind, in plan: Warren_V1_ApplyServicesResponse) throws -> [String] {
@@ -120,18 +140,10 @@ struct CopyRefresh {
 
   /// Returns the entries under `configs` that these services use, and that a deploy would change.
   private func changedConfigs(of services: [ClusterService], in declared: DocumentSet) async throws -> [String] {
-    var request = Warren_V1_ApplyServicesRequest()
     let references = services.flatMap(\.spec.task.container.configs)
-    addConfigs(Set(references.map(\.name)), of: declared, to: &request)
-    if request.secrets.isEmpty { return [] }
-    request.stack = project.name
-    request.inactiveServices = try await project.deployed(withOrphans: true, client).map(\.spec.name)
-    request.changes = services.map { service in
-      .with {
-        $0.spec = service.spec.wire
-        $0.version = service.meta.version
-      }
-    }
+    let used = Set(references.map(\.name))
+    guard declared.secrets.contains(where: { $0.kind == .config && used.contains($0.name) }) else { return [] }
+    let request = try await request(for: services.map(\.spec), configs: used, of: declared)
     // Ignore errors: a user who may restart a service may not be allowed to deploy it.
     guard let plan = try? await client.apply(request, isDryRun: true, options.callOptions) else { return [] }
     let names = try updated(.config, in: plan)

@@ -132,7 +132,9 @@ struct Project: Sendable {
     }
     guard withAnonymousVolumes else { return }
     let names = services.map(\.spec.name)
-    let anonymous = try await client.volumesIfAny(options.callOptions).filter { names.contains($0.owner.serviceName) }
+    let anonymous = try await client.allVolumes(options.callOptions).volumes.filter {
+      names.contains($0.owner.serviceName)
+    }
     try await client.finish(anonymous, options.callOptions) { $0.services.isEmpty }
   }
 

@@ -21,7 +21,6 @@ struct ProjectImages {
     self.project = project
     self.declared = declared
     nodes = try await client.clusterNodes(project.options.callOptions)
-    try FeatureLevel.commands.require(ofManagersAmong: nodes)
     deployed = try await project.deployed(withOrphans: true, client)
     inventory = await ImageInventory(of: nodes, client)
   }

@@ -47,7 +47,6 @@ package enum AlertRules {
       throw WarrenError.invalid("nothing was silenced", "the duration is out of range", "use 0s to 30d")
     }
     let silence = AlertSilence(try findSilenceSubject(target, now: now, in: transaction.view), until: now + duration)
-    try transaction.raiseFeatureLevel(to: .safeguards)
     guard var cluster = transaction.view.cluster else { throw NodeAdmission.noAuthority }
     cluster.silences = silences(at: now, in: transaction.view).filter { $0.subject != silence.subject }
     if duration > .zero {

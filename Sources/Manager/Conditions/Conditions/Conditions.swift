@@ -12,7 +12,7 @@ enum Conditions {
       ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
       BackupConditions.find, StandbyConditions.find, failingReceivers, lostData, unfinishedRestore,
       AddressConditions.find, UpdateConditions.find, OverdueConditions.find, FollowConditions.find,
-      CopyWatch.conditions, MountConditions.find, \.failingLoops,
+      CopyWatch.conditions, MountConditions.find, VersionConditions.find, \.failingLoops,
     ]
   }
 

@@ -59,7 +59,7 @@ package struct CopyWatch {
   private func differing(_ copies: [Copy], from node: NodeID, in view: StoreView) async -> [Copy] {
     let paths = Set(copies.flatMap { [$0.path.source] + $0.files.keys }).sorted()
     let answer = try? await withDeadline(.seconds(10)) { [context] in
-      try await context.operations(on: node, needing: .operability).surveyData(paths: paths, dockerVolumes: nil)
+      try await context.operations(on: node).surveyData(paths: paths, dockerVolumes: nil)
     }
     guard let answer else {
       let known = reader.outdatedCopies.withLockedValue { $0 }

@@ -24,8 +24,7 @@ enum IngressConditions {
   /// Reports a proxy from before 0.6.0. It lacks `update: notify`, so the user is not told about Traefik's security
   /// fixes.
   static func outdatedProxy(_ inputs: ConditionInputs) -> [Condition] {
-    guard inputs.view.cluster?.ingress != nil, inputs.view.supports(.operability),
-      let proxy = inputs.view.ingressProxy, proxy.spec.imageUpdates == nil
+    guard inputs.view.cluster?.ingress != nil, let proxy = inputs.view.ingressProxy, proxy.spec.imageUpdates == nil
     else { return [] }
     let image = proxy.spec.task.container.image
     let minor = image.wholeMatch(of: #/(.*:v?\d+\.\d+)\.\d+/#).map { String($0.1) } ?? image

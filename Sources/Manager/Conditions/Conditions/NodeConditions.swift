@@ -173,8 +173,7 @@ enum NodeConditions {
 }
 
 extension ClusterNode {
-  /// The faults that the node reported. Ignored on an old release, which cannot clear a report from before a downgrade.
-  var reportedFaults: NodeFaults { description.featureLevel >= .safeguards ? faults ?? NodeFaults() : NodeFaults() }
+  var reportedFaults: NodeFaults { faults ?? NodeFaults() }
 
   func warning(
     _ kind: String, _ predicate: String, since: Timestamp? = nil, next: String? = nil, detail: String = ""

@@ -31,10 +31,6 @@ package struct DataPlan: Sendable {
   package func apply(
     to ids: [ServiceID], orphans: [ClusterService] = [], in transaction: inout StoreTransaction
   ) throws -> [Finding] {
-    guard transaction.view.supports(.dataRecords) else {
-      try HomeCheck(transaction.view).requireHomes(since: transaction.base, declared: ids)
-      return []
-    }
     if abandoned.isEmpty { try RestoreWait.refuseChangedMounts(of: ids + orphans.map(\.id), in: transaction) }
     let mayHaveData = ids.compactMap(transaction.view.service).contains {
       !$0.spec.task.container.mounts.isEmpty || $0.spec.defaultStandby != nil
@@ -42,7 +38,10 @@ package struct DataPlan: Sendable {
     if !mayHaveData, transaction.view.volumes.isEmpty, transaction.view.awaitedNodes.isEmpty { return [] }
     try requireVolumes(of: ids, in: transaction.view)
     try DisposableVolumes.requireUnprotected(ids, in: transaction)
-    for id in ids { try DataAdoption.dropImplicitPins(of: id, in: &transaction) }
+    for var service in ids.compactMap(transaction.view.service) where service.hasRedundantPins {
+      service.pins = [:]
+      try transaction.put(service)
+    }
     var findings = try followMachines(of: ids, in: &transaction)
     let repaired = transaction.view
     findings += try PathPlacement(plan: self).place(ids, in: &transaction)

@@ -139,12 +139,7 @@ extension VolumeCopier {
     }
     let operations = try operations(on: node.id, for: "")
     return try await withDeadline(Self.answerWait) {
-      if node.description.featureLevel >= .dataRecords {
-        return try await operations.surveyData(paths: paths, dockerVolumes: dockerVolumes)
-      }
-      var data = NodeData()
-      data.copies = try await operations.listVolumes(nil, withSizes: false)
-      return data
+      try await operations.surveyData(paths: paths, dockerVolumes: dockerVolumes)
     }
   }
 }
@@ -152,7 +147,6 @@ extension VolumeCopier {
 extension DataSurvey {
   /// The paths to ask the nodes about before planning these services; nil if the plan needs no survey.
   package static func pathsToSurvey(for specs: [ServiceSpec], in view: StoreView) -> Set<String>? {
-    guard view.supports(.dataRecords) else { return nil }
     let mounts = specs.flatMap(\.task.container.mounts)
     var paths = Set(mounts.compactMap(\.dataPath))
     if paths.isEmpty, !mounts.contains(where: { $0.kind == .volume }) { return nil }

@@ -4,8 +4,8 @@ import Logging
 package import ManagerCore
 import Orchestration
 
-/// The leader's loops that maintain volume records. They create records for the data of earlier releases, check the
-/// records against the nodes after a restore, and remove discarded volumes.
+/// The leader's loops that maintain volume records. They check the records against the nodes after a restore, and
+/// remove discarded volumes.
 package struct DataUpkeep: Sendable {
   let context: OperationContext
   let loops: LoopContext
@@ -25,29 +25,11 @@ package struct DataUpkeep: Sendable {
   package func run() async {
     // Verification retries quickly, because tasks wait for it.
     let verification = LeaderLoop("verify-data", in: loops, retryDelay: Self.retryDelay)
-    let adoption = LeaderLoop("adopt-data", in: loops)
     let disposal = LeaderLoop("dispose-of-data", in: loops)
     await withDiscardingTaskGroup { group in
-      group.addTask { await adoption.run(wakingOn: .matching { $0.changesFeatureLevel }, adopt) }
       group.addTask { await verification.run(wakingOn: .matching { $0.changesReadyNodes }, verify) }
       group.addTask { await disposal.run(wakingOn: .matching { $0.asksForDisposal }, dispose) }
     }
-  }
-
-  /// Creates records for data from earlier releases. Uses one transaction per service, as all its tasks may change.
-  private func adopt() async throws -> LeaderLoop.Next {
-    let view = store.view
-    guard view.supports(.dataRecords) else { return .done }
-    for id in DataAdoption.pathsToAdopt(in: view) {
-      try await context.update { try DataAdoption.adoptPath(id, in: &$0) }
-    }
-    for id in Self.servicesToAdopt(in: view) {
-      try await context.update { try DataAdoption.adoptData(of: id, in: &$0) }
-    }
-    for volume in view.volumes where volume.usedAt == nil && volume.hasData && volume.origin == nil {
-      try await context.update { try DataAdoption.adoptCopy(volume.id, in: &$0) }
-    }
-    return .done
   }
 
   private func verify() async throws -> LeaderLoop.Next {
@@ -67,7 +49,7 @@ package struct DataUpkeep: Sendable {
         }
       }
     }
-    guard store.view.recovery != nil else { return .done }
+    guard store.view.cluster?.dataRecovery != nil else { return .done }
     while try await !context.update({ try RecoveryPass.releaseTasks(in: &$0) }) {}
     // Poll: a worker that the restored backup already lists as ready causes no store event when it connects.
     return store.view.unaskedNodes.contains { $0.state == .ready } ? .again(after: Self.retryDelay) : .done
@@ -110,16 +92,6 @@ package struct DataUpkeep: Sendable {
 }
 
 extension DataUpkeep {
-  static func servicesToAdopt(in view: StoreView) -> [ServiceID] {
-    let unmarked = view.volumes.filter { $0.lastUsers.isEmpty && $0.hasData }
-    let owners = Set(unmarked.compactMap { $0.owner?.serviceID })
-    return view.services.filter { service in
-      let hasUnrecorded = view.tasks(ofService: service.id).contains(where: \.hasUnnotedPaths)
-      return hasUnrecorded || !service.pins.isEmpty || owners.contains(service.id)
-        || !unmarked.isEmpty && !service.volumeSources.isEmpty
-    }.map(\.id).sorted()
-  }
-
   /// Keeps an anonymous volume that an update was going to replace, if the update was rolled back and a task mounts it.
   static func keepRolledBackVolumes(in transaction: inout StoreTransaction) throws {
     for var volume in transaction.view.volumes where volume.disposal != nil {

@@ -74,7 +74,7 @@ struct NoteMerge {
     if !copy.path.isEmpty, candidate.key.kind == .volume, candidate.note != nil {
       return try mergeDevice(candidate, in: &transaction)
     }
-    if let origin = candidate.key.origin { try DataAdoption.recognise(origin, in: &transaction) }
+    if let origin = candidate.key.origin { try assign(origin, in: &transaction) }
     let findings = try mergeDirectory(candidate, in: &transaction)
     if !copy.path.isEmpty, candidate.counter > recovery.since { try recordPath(of: candidate, in: &transaction) }
     return findings
@@ -184,6 +184,20 @@ struct NoteMerge {
 
   // MARK: Volumes and relative paths
 
+  /// Gives a relative path to the record that has its name, or else to the only record without a relative path whose
+  /// directory ends in it. A record of 0.2.0 gets its relative path from a deploy, which may have followed the backup.
+  private func assign(_ origin: ClusterVolume.Origin, in transaction: inout StoreTransaction) throws {
+    let view = transaction.view
+    let unnamed = view.volumes.filter {
+      $0.origin == .init(project: origin.project, path: "") && $0.path.hasSuffix(origin.path.dropFirst())
+    }
+    let only = origin.path.hasPrefix("./") && unnamed.count == 1 ? unnamed.first : nil
+    guard var record = view.volume(named: origin.name) ?? only else { return }
+    record.origin = origin
+    record.name = origin.name
+    try transaction.put(record)
+  }
+
   private func mergeDirectory(_ candidate: Candidate, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     let found = candidate.found
@@ -223,7 +237,7 @@ struct NoteMerge {
     return view.volumes.contains { $0.id != volume.id && $0.place == volume.place } ? nil : volume
   }
 
-  /// The record for a relative path's directory. A node running 0.4.0 reports only the record's name, not the relative
+  /// The record for a relative path's directory. A note that 0.4.0 wrote has only the record's name, not the relative
   /// path, so the next deploy has to look the record up by name.
   private func root(
     named name: String, of candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView

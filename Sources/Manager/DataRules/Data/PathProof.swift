@@ -55,8 +55,8 @@ extension VolumeCopier {
 
   /// Asks the workers for the mounts of these paths. A worker that does not answer is left out.
   func inspectMounts(of paths: [String], in view: StoreView) async -> [NodeID: [String: NodeMount]] {
-    let workers = view.nodes.filter { $0.isWorker && $0.description.featureLevel >= .survival }.map(\.id)
-    guard workers.count > 1, !paths.isEmpty, view.supports(.survival) else { return [:] }
+    let workers = view.nodes.filter { $0.isWorker && !$0.isOutdated }.map(\.id)
+    guard workers.count > 1, !paths.isEmpty else { return [:] }
     return await ask(workers, MountQuery(.inspect, paths: paths))
   }
 

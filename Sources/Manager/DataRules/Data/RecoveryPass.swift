@@ -20,7 +20,7 @@ struct RecoveryPass {
   init(survey: DataSurvey, now: Timestamp, in view: StoreView) {
     self.survey = survey
     self.now = now
-    merge = view.recovery.map { NoteMerge(survey: survey, recovery: $0, now: now) }
+    merge = view.cluster?.dataRecovery.map { NoteMerge(survey: survey, recovery: $0, now: now) }
   }
 
   /// The host paths of all records. Nodes must be asked about each path by name, because a node does not report a path
@@ -89,7 +89,7 @@ struct RecoveryPass {
 
   private func end(in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
-    guard var cluster = view.cluster, var recovery = view.recovery else { return [] }
+    guard var cluster = view.cluster, var recovery = cluster.dataRecovery else { return [] }
     let unused = unusedData(in: view).filter { !recovery.answered.contains($0.nodeID ?? "") }
     recovery.answered = recovery.answered.union(survey.nodes.keys).filter { view.node($0) != nil }
     recovery.awaited = recovery.awaited.subtracting(recovery.answered).intersection(view.dataNodes.map(\.id))
@@ -125,16 +125,9 @@ struct RecoveryPass {
 }
 
 extension StoreView {
-  /// The progress of checking a restored store against the nodes. If an earlier release did the restore, returns a
-  /// value that makes the leader ask the nodes again, without blocking anything until they answer.
-  var recovery: DataRecovery? {
-    guard let cluster, cluster.dataRecovery == nil else { return cluster?.dataRecovery }
-    return (cluster.restoration?.from ?? (cluster.verifiesData ? .epoch : nil)).map(DataRecovery.init)
-  }
-
   /// The workers that have not reported their data since the store was restored.
   var unaskedNodes: [ClusterNode] {
-    guard let recovery, cluster?.restoration != nil else { return [] }
+    guard let recovery = cluster?.dataRecovery, cluster?.restoration != nil else { return [] }
     return dataNodes.filter { !recovery.answered.contains($0.id) }
   }
 }

@@ -1,5 +1,5 @@
-import ClusterModel
-import ClusterStore
+package import ClusterModel
+package import ClusterStore
 import Orchestration
 
 /// Rewrites the stored task templates when a relative path gets a different directory. Pure.
@@ -7,7 +7,7 @@ import Orchestration
 /// Templates contain the resolved mount, so that workers of any version can use them: either a bind mount with a node
 /// constraint, or a volume. Earlier revisions and deploys are rewritten too, so that a rollback cannot bring back the
 /// path's old directory.
-struct RelativeTemplates {
+package struct RelativeTemplates: Sendable {
   private let old: ClusterVolume
   private let new: ClusterVolume
   /// The services that mount the old directory by its absolute path. Their templates must be rewritten too.
@@ -15,7 +15,7 @@ struct RelativeTemplates {
 
   /// If `new` is nil, the mounts are rewritten to a nonexistent volume, so that a rollback to them is refused.
   /// - Parameter view: the store before the change.
-  init?(from old: ClusterVolume?, to new: ClusterVolume?, in view: StoreView) {
+  package init?(from old: ClusterVolume?, to new: ClusterVolume?, in view: StoreView) {
     guard let origin = (old ?? new)?.origin else { return nil }
     let absent = ClusterVolume(id: "", name: origin.name)
     self.old = old ?? absent
@@ -27,33 +27,38 @@ struct RelativeTemplates {
     followers = Set(users).filter { view.service(named: $0)?.spec.mode != .global }
   }
 
-  /// - Parameter keepsCurrent: if true, only the earlier revisions and deploys are rewritten.
-  func rewrite(keepsCurrent: Bool = false, in transaction: inout StoreTransaction) throws {
+  func rewrite(in transaction: inout StoreTransaction) throws {
     let view = transaction.view
-    let staying = view.volumes.filter { $0.kind == .relativePath && $0.nodeID == old.nodeID }
+    let staying = staying(in: view)
     for stored in view.services {
       var service = stored
-      if !keepsCurrent { convert(&service.spec.task, of: stored.spec, staying) }
-      for index in service.revisions.indices where !keepsCurrent || service.revisions[index].number != stored.revision {
-        convert(&service.revisions[index].task, of: stored.spec, staying)
-      }
+      convert(&service.spec.task, of: stored.spec, staying)
+      for index in service.revisions.indices { convert(&service.revisions[index].task, of: stored.spec, staying) }
       if service != stored { try transaction.put(service) }
-      for var task in view.tasksAndRuns(ofService: stored.id) where task.status.state == .pending && !keepsCurrent {
+      for var task in view.tasksAndRuns(ofService: stored.id) where task.status.state == .pending {
         convert(&task.spec, of: stored.spec, staying)
         if task != view.task(task.id) { try transaction.put(task) }
       }
     }
     for stored in view.stackDeploys {
-      var deploy = stored
-      for (index, spec) in stored.services.enumerated() { convert(&deploy.services[index].task, of: spec, staying) }
-      if deploy == stored { continue }
-      if !new.isPath { deploy.volumes = Set(deploy.volumes + [new.name]).sorted() }
-      try transaction.put(deploy)
+      let deploy = rewritten(stored, staying: staying)
+      if deploy != stored { try transaction.put(deploy) }
     }
   }
 
-  /// - Parameter staying: the relative paths that remain on the old node.
-  private func convert(_ task: inout TaskSpec, of spec: ServiceSpec, _ staying: [ClusterVolume]) {
+  /// The relative paths that remain on the old node.
+  package func staying(in view: StoreView) -> [ClusterVolume] {
+    view.volumes.filter { $0.kind == .relativePath && $0.nodeID == old.nodeID }
+  }
+
+  package func rewritten(_ stored: StackDeploy, staying: [ClusterVolume]) -> StackDeploy {
+    var deploy = stored
+    for (index, spec) in stored.services.enumerated() { convert(&deploy.services[index].task, of: spec, staying) }
+    if deploy != stored, !new.isPath { deploy.volumes = Set(deploy.volumes + [new.name]).sorted() }
+    return deploy
+  }
+
+  package func convert(_ task: inout TaskSpec, of spec: ServiceSpec, _ staying: [ClusterVolume]) {
     // Skip a template that is not tied to the old node: on other nodes, the same path is a different directory.
     guard !old.isPath || task.placement.names(old.nodeID) || followers.contains(spec.name) else { return }
     var isChanged = false

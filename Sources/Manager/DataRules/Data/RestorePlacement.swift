@@ -55,7 +55,7 @@ package struct RestorePlacement {
 
   private func obstacle(on id: NodeID, to records: [ClusterVolume], with tied: [ClusterVolume]) -> String? {
     guard let node = view.node(id) else { return "node \(id) has been removed" }
-    if node.description.featureLevel < .safeguards { return "node \(id) has a version of Warren without backups" }
+    if let reason = node.outdatedReason { return reason }
     let arriving = records.filter { $0.nodeID != id }
     if arriving.isEmpty, view.isReady(id) { return nil }
     if let obstacle = node.obstacleToVolumes { return obstacle }

@@ -31,9 +31,7 @@ package struct ReplicaReading: Sendable {
 extension StoreView {
   /// See `Promotion.isFinal`.
   package func isFinal(_ returned: ReturnedLease?, in group: StandbyGroup) -> Bool {
-    // An older manager would grant a lease to a daemon whose start it could not store.
-    supports(.survival)
-      && Promotion.isFinal(returned, group.leaseTerms, registered: node(group.primary)?.description.startedAt)
+    Promotion.isFinal(returned, group.leaseTerms, registered: node(group.primary)?.description.startedAt)
   }
 }
 

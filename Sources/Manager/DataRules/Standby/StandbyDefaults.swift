@@ -103,7 +103,7 @@ struct StandbyDefaults {
   /// - Parameter record: nil for a volume that the slot's first task will create.
   private func coverage(by policy: StandbyPolicy, of record: ClusterVolume?, _ user: DataGraph.User) -> Coverage {
     if user.slot == 0 { return .skipped(reason: "a global service has its own data on each node") }
-    if let obstacle = record?.obstacleToStandby ?? record?.obstacleToStandby(for: user, in: view) {
+    if let obstacle = record?.obstacleToStandby ?? record?.obstacleToStandby(for: user) {
       return .skipped(reason: obstacle)
     }
     let current = record.flatMap(establishedPolicy)

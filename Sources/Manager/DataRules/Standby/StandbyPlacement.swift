@@ -55,16 +55,13 @@ package struct StandbyPlacement {
     return view.node(id)?.runtimeProblem.isEmpty == false ? "node \(id) cannot use its container runtime" : nil
   }
 
-  /// Like `obstacle(on:)`, but accepts a node that is down or draining, since it is expected back.
+  /// Like `obstacle(on:)`, but accepts a node that is down, draining or outdated, since that is expected to end.
   package func lastingObstacle(on id: NodeID) -> String? {
     guard let node = view.node(id), !node.leaving else { return "node \(id) is not in the cluster" }
     if id == primary { return "node \(id) has the data itself" }
     if let obstacle = node.obstacleToStandbys { return obstacle }
     if let record = records.first(where: { $0.shared?.isProven(on: id) == false }) {
       return "node \(id) does not share \(record.hostPath ?? record.name)"
-    }
-    if records.contains(where: { $0.shared != nil }), node.description.featureLevel < .survival {
-      return "node \(id) has a version of Warren without shared storage"
     }
     let paths = Set(records.filter { $0.isPath && $0.shared == nil }.map(\.id))
     for user in users {
@@ -127,9 +124,10 @@ package struct StandbyPlacement {
   }
 
   /// Why no node can take the standby, or nil if one can.
-  /// - Parameter isLasting: if true, nodes that are down or draining count as suitable.
+  /// - Parameter isLasting: if true, nodes that are down, draining or outdated count as suitable.
   package func lackOfNode(for policy: StandbyPolicy, isLasting: Bool) -> String? {
     if let obstacle = primary.flatMap(view.node)?.obstacleToStandbys { return obstacle }
+    if !isLasting, let reason = primary.flatMap(view.node)?.outdatedReason { return reason }
     let check = { (node: NodeID) in isLasting ? lastingObstacle(on: node) : obstacle(on: node) }
     if let named = namedNode(by: policy), let obstacle = check(named) { return obstacle }
     let others = workers.map(\.id).filter { $0 != primary }
@@ -167,8 +165,9 @@ package struct StandbyPlacement {
       return "\(service.spec.name) cannot be fenced, because a container in its network namespace is privileged or "
         + "has NET_ADMIN, and could remove the fence; take that right away"
     }
-    if records.contains(where: { $0.shared != nil }), let node = primary, view.featureLevel(of: node) < .survival {
-      return "node \(node) has a version of Warren without shared storage; upgrade it"
+    // An outdated node does not fence the writers of shared storage.
+    if records.contains(where: { $0.shared != nil }), let reason = primary.flatMap(view.node)?.outdatedReason {
+      return reason
     }
     if let tie { return "\(tie); keep all of its data in volumes or relative paths, in a replicated service" }
     let homes = primary.map { [$0] } ?? workers.map(\.id).filter { lastingObstacle(on: $0) == nil }
@@ -232,7 +231,6 @@ extension ClusterNode {
   /// Why the node can be neither a primary nor a standby.
   package var obstacleToStandbys: String? {
     if !isWorker { return "node \(id) runs no containers" }
-    if description.featureLevel < .availability { return "node \(id) has a version of Warren without standbys" }
     return blocks.isEmpty ? "node \(id) is outside the cluster network" : nil
   }
 }
@@ -260,9 +258,8 @@ extension ClusterVolume {
 
 extension ClusterVolume {
   /// Why shared storage can have no standby for this user.
-  func obstacleToStandby(for user: DataGraph.User, in view: StoreView) -> String? {
+  func obstacleToStandby(for user: DataGraph.User) -> String? {
     guard options.isShared else { return isSpread(for: user.service.spec.name) ? Self.spreadObstacle : nil }
-    guard view.supports(.survival) else { return "a manager is too old for a standby of a network volume; upgrade it" }
     return user.service.dataSlots == 1...1 ? nil : Self.spreadObstacle
   }
 }

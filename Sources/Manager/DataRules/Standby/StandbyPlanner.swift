@@ -80,7 +80,8 @@ package struct StandbyPlanner {
 
   private func standbyNode(of group: StandbyGroup, _ placement: StandbyPlacement, in view: StoreView) -> NodeID? {
     let current = group.standbyNode.flatMap(view.node).flatMap { $0.id == group.primary ? nil : $0 }
-    if view.node(group.primary)?.obstacleToStandbys != nil { return current?.id }
+    let primary = view.node(group.primary)
+    if primary?.obstacleToStandbys != nil || primary?.isOutdated == true { return current?.id }
     if let named = placement.namedNode(by: group.policy) {
       return placement.obstacle(on: named) == nil ? named : current?.id
     }
@@ -98,7 +99,7 @@ package struct StandbyPlanner {
     if let current, placement.lastingObstacle(on: current.id) == nil {
       let isRetired = current.availability == .drain && current.drainedByAdministrator
       let isLongAway = now - current.meta.updatedAt > min(Self.longestAbsence, group.policy.maxLoss)
-      if current.obstacleToVolumes == nil || !isRetired && !isLongAway { return current.id }
+      if current.absence == nil || !isRetired && !isLongAway { return current.id }
     }
     // A copy on a node that cannot run the services is better than none.
     return placement.bestNode(for: group.policy) ?? current?.id

@@ -19,7 +19,7 @@ package enum StandbyPolicies {
       for use in user.uses where user.slot > 0 || use.writes {
         let record = graph.outermost(use.record)
         guard record.obstacleToStandby == nil else { continue }
-        let isCovered = record.obstacleToStandby(for: user, in: view) == nil
+        let isCovered = record.obstacleToStandby(for: user) == nil
         let policy = isCovered ? user.service.spec.standbys[use.target.normalisedPath] : nil
         declared[record.id, default: []] += policy.map { [$0] } ?? []
         if let policy = defaults.policy(for: use, of: user) { byDefault[record.id, default: []].append(policy) }
@@ -46,7 +46,6 @@ package enum StandbyPolicies {
   ) throws -> [Finding] {
     let view = transaction.view
     let volume = view.outermost(try view.findVolume(name))
-    try view.require(.availability)
     try requireNoFailover(of: volume, in: view)
     func refusal(_ reason: String) -> WarrenError {
       WarrenError(.failedPrecondition, "volume \(volume.name) cannot have that standby; \(reason)")
@@ -55,16 +54,14 @@ package enum StandbyPolicies {
       throw refusal(obstacle)
     }
     if volume.shared != nil || volume.options.isShared {
-      try view.require(.survival)
       let writers = DataGraph(view).users.filter { $0.uses.contains { $0.record.id == volume.id && $0.writes } }
-      let obstacles = writers.map { volume.obstacleToStandby(for: $0, in: view) }
+      let obstacles = writers.map { volume.obstacleToStandby(for: $0) }
       if !obstacles.contains(nil), let obstacle = obstacles.first ?? nil { throw refusal(obstacle) }
     }
     let placement = StandbyPlacement([volume], in: view)
     var policy = try StandbyPolicy(wire: change, base: placement.policy ?? StandbyPolicy())
     try policy.validate()
     if policy.streamsWAL {
-      try view.require(.survival)
       if change.wal, let obstacle = placement.obstacleToWAL { throw refusal(obstacle) }
       if change.hasInterval || policy.interval != StandbyPolicy().interval { policy.keepsInterval = true }
     }
@@ -80,6 +77,7 @@ package enum StandbyPolicies {
     if needsPrimary, let node = volume.nodeID, !view.isReady(node) {
       throw refusal("its node \(node) is down; bring that back first")
     }
+    if needsPrimary, let reason = volume.nodeID.flatMap(view.node)?.outdatedReason { throw refusal(reason) }
     // A standby pins a slot to its anonymous volume's node, so refuse if the slot's other data is elsewhere.
     if needsPrimary, let conflict = VolumeUsage.conflicts(ofUsersOf: volume.id, in: view).first {
       throw refusal(conflict)

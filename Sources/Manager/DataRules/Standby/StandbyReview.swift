@@ -126,7 +126,7 @@ enum StandbyReview {
       let record = user.uses.first { $0.target == target }?.record
       var obstacle =
         record.map(transaction.view.outermost)?.obstacleToStandby
-        ?? record?.obstacleToStandby(for: user, in: transaction.view)
+        ?? record?.obstacleToStandby(for: user)
       if record == nil, let mount = spec.task.container.mount(at: target), !mount.readOnly, let path = mount.dataPath,
         DataBindings(transaction.view).paths.relativeRoot(of: path, in: spec.task) == nil
       {

@@ -57,10 +57,6 @@ package struct FileSyncer: Sendable {
     guard !volume.isPath, volume.hasData, let node = volume.nodeID else {
       throw WarrenError(.failedPrecondition, "\(volume.name) is not a volume with data; see: warren volume list")
     }
-    if let level = store.view.node(node)?.description.featureLevel, level < .dataRecords {
-      throw WarrenError(
-        .failedPrecondition, "node \(node) has volume \(volume.name) and runs an older version of Warren; upgrade it")
-    }
     return try copier.operations(on: node, for: volume.name)
   }
 
@@ -95,8 +91,8 @@ package struct FileSyncer: Sendable {
 }
 
 extension VolumeOperations {
-  /// Copies the sync base (the state of the files at the last sync) to `target`. Errors, such as those from a 0.2.0
-  /// node, are ignored: without a base, the next sync treats differences as conflicts.
+  /// Copies the sync base (the state of the files at the last sync) to `target`. Errors are ignored: without a base,
+  /// the next sync treats differences as conflicts.
   func copySyncBase(of data: String, to target: any VolumeOperations, as copy: String) async {
     if let base = try? await syncBase(of: data) { try? await target.setSyncBase(base, of: copy) }
   }

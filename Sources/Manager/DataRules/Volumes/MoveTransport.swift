@@ -58,10 +58,8 @@ struct MoveTransport {
   private func group(in transaction: inout StoreTransaction) throws -> StandbyGroup? {
     let view = transaction.view
     let volumes = plan.volumes.filter(\.hasData)
-    let areCapable = nodes.compactMap(view.node).allSatisfy {
-      $0.description.featureLevel >= .availability && !$0.blocks.isEmpty
-    }
-    guard areCapable, view.supports(.availability), let first = volumes.first, let source = first.nodeID,
+    let areOnNetwork = nodes.compactMap(view.node).allSatisfy { !$0.blocks.isEmpty }
+    guard areOnNetwork, let first = volumes.first, let source = first.nodeID,
       let key = try? context.sealer.newStandbyKey(in: view)
     else { return nil }
     var group = StandbyGroup(id: .random(), primary: source)

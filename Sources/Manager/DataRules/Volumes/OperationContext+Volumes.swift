@@ -29,7 +29,7 @@ extension OperationContext {
       while isReconnecting(location.node) { try await pause() }
       // Keep a directory that an administrator has since adopted. Ignore stopping tasks: the node waits for those.
       let isKnown = store.view.knows(data: location.dataID, on: location.node, countsStoppingTasks: false)
-      let result = isKnown ? .gone : await nodes.dispose(of: location, in: store.view)
+      let result = isKnown ? .gone : await nodes.dispose(of: location)
       try Task.checkCancellation()
       try await update { transaction in
         guard var operation = transaction.view.operation(id) else { return }

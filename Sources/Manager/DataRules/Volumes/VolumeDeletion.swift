@@ -31,8 +31,7 @@ package struct VolumeDeletion: Sendable {
         "volume \(volume.name) is on node \(location.node), which cannot be reached; nothing was deleted; "
           + "use --force to forget it and leave its data there")
     }
-    // During an upgrade, skip the stored operation instead of failing: 0.2.0 clients need this call to delete a stack.
-    guard transaction.view.supports(.verification) else { return }
+    if !force, !volume.isPath, volume.hasData { try transaction.view.refuseOutdated(location.node) }
     var stored = ClusterOperation(id: .random(), .deleteVolume, subject: volume.name)
     stored.garbage = [location]
     operation = try Operations.start(stored, in: &transaction)
@@ -75,9 +74,8 @@ package struct VolumeDeletion: Sendable {
   }
 
   /// Disposes of the directory in a task of its own, so that the caller's cancellation does not stop it.
-  @discardableResult
-  static func dispose(of location: DataLocation, _ context: OperationContext) async -> [Finding] {
-    location.findings(on: await Task { await context.nodes.dispose(of: location, in: context.store.view) }.value)
+  private static func dispose(of location: DataLocation, _ context: OperationContext) async -> [Finding] {
+    location.findings(on: await Task { await context.nodes.dispose(of: location) }.value)
   }
 
   private static func outcome(of findings: [Finding], at location: DataLocation) -> Outcome {

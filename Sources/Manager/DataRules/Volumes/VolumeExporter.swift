@@ -26,15 +26,8 @@ package enum VolumeExporter {
     }
     guard stops else { return try await send(volume) }
     _ = try source(of: volume, context)
-    if context.store.view.supports(.operations) {
-      try await ExportStop(context: context).read(volume, leaseID: leaseID) { try await send($0, report: $1) }
-    } else {
-      try await context.store.withLockedVolumes(ExportStop.action, in: context.term) {
-        [try $0.findVolume(volume.id.rawValue)]
-      } _: {
-        for volume in $0 { try await send(volume) }
-      }
-    }
+    try context.store.view.refuseOutdated(volume.nodeID)
+    try await ExportStop(context: context).read(volume, leaseID: leaseID) { try await send($0, report: $1) }
     return nil
   }
 

@@ -50,9 +50,7 @@ package struct VolumeImporter: Sendable {
     try VolumeRecords.requireNoStackDeletion(of: volume, in: view)
     if !replaces { try survey.requireNoData(of: volume, in: view) }
     let node = try node(for: volume, in: view)
-    if stripComponents > 0, view.featureLevel(of: node) < .dataRecords {
-      throw WarrenError(.failedPrecondition, "node \(node) cannot strip components; upgrade Warren there")
-    }
+    try view.refuseOutdated(node)
     return (volume, node)
   }
 

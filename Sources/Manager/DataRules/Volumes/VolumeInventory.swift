@@ -17,13 +17,11 @@ package struct VolumeInventory: Sendable {
   package static func volumes(
     on nodes: some Sequence<ClusterNode>, data: String? = nil, withSizes: Bool = false, _ copier: VolumeCopier
   ) async -> Self {
-    await ask(nodes, from: .volumes, isSlow: withSizes, copier) { try await $0.listVolumes(data, withSizes: withSizes) }
+    await ask(nodes, isSlow: withSizes, copier) { try await $0.listVolumes(data, withSizes: withSizes) }
   }
 
   package static func trash(in view: StoreView, withSizes: Bool = false, _ copier: VolumeCopier) async -> Self {
-    await ask(view.nodes, from: .dataRecords, isSlow: withSizes, copier) {
-      try await $0.listTrash(withSizes: withSizes)
-    }
+    await ask(view.nodes, isSlow: withSizes, copier) { try await $0.listTrash(withSizes: withSizes) }
   }
 
   /// Finds a directory that no record refers to. It takes an id, because several directories may have the same name.
@@ -53,11 +51,11 @@ package struct VolumeInventory: Sendable {
   }
 
   private static func ask(
-    _ nodes: some Sequence<ClusterNode>, from level: FeatureLevel, isSlow: Bool, _ copier: VolumeCopier,
+    _ nodes: some Sequence<ClusterNode>, isSlow: Bool, _ copier: VolumeCopier,
     list: @escaping @Sendable (any VolumeOperations) async throws -> [VolumeCopy]
   ) async -> Self {
     await withTaskGroup(of: (NodeID, [VolumeCopy]?).self) { group in
-      for node in nodes where node.isWorker && node.description.featureLevel >= level {
+      for node in nodes where node.isWorker {
         group.addTask {
           let copies = try? await withDeadline(.seconds(isSlow ? 15 : 5)) {
             try await list(copier.operations(on: node.id, for: ""))

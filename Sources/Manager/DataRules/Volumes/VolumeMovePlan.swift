@@ -71,6 +71,8 @@ package struct VolumeMovePlan: Sendable {
     else {
       throw refusal("no other node is ready, active and allowed by its users' constraints; see: warren node list")
     }
+    // An outdated source could neither start the services again after a failure, nor put the original in its trash.
+    if chosen != volume.nodeID, let reason = volume.nodeID.flatMap(view.node)?.outdatedReason { throw refusal(reason) }
     (volumes, target) = (chosen == volume.nodeID ? [] : tied, chosen)
     self.shared = volumes.isEmpty ? [] : shared
   }
@@ -86,7 +88,11 @@ extension ClusterNode {
   /// Why the node cannot be given a volume.
   package var obstacleToVolumes: String? {
     if !isWorker { return "node \(id) runs no containers" }
-    if description.featureLevel < .volumes { return "node \(id) has a version of Warren without volumes" }
+    return outdatedReason ?? absence
+  }
+
+  /// Why the node is out of service for now.
+  var absence: String? {
     if isRebooting { return "node \(id) is rebooting" }
     if state != .ready { return "node \(id) is down" }
     return availability == .active ? nil : "node \(id) is draining"
@@ -94,6 +100,12 @@ extension ClusterNode {
 }
 
 extension StoreView {
+  /// Call this before stopping the tasks of a node, or changing its data. An outdated node would start no new task.
+  func refuseOutdated(_ id: NodeID?) throws(WarrenError) {
+    guard let reason = id.flatMap(node)?.outdatedReason else { return }
+    throw WarrenError(.failedPrecondition, "nothing was changed; \(reason)")
+  }
+
   package func emptiestNode(where fits: (ClusterNode) -> Bool) -> NodeID? {
     let candidates = nodes.filter { fits($0) && !isAwaited($0.id) }
     return candidates.map { (tasks(onNode: $0.id).count { !$0.status.state.isTerminal }, $0.id) }.min { $0 < $1 }?.1

@@ -1,6 +1,6 @@
 package import ClusterModel
 package import ClusterStore
-package import ManagerCore
+import ManagerCore
 
 /// Starts moves and drains. If the same operation is already in progress, that operation's id is returned.
 package enum VolumeMoves {
@@ -10,7 +10,6 @@ package enum VolumeMoves {
     of volume: ClusterVolume, to node: ClusterNode?, in transaction: inout StoreTransaction
   ) throws -> OperationID {
     let view = transaction.view
-    try view.require(.operations)
     let running = view.operations.first {
       $0.kind == .moveVolume && !$0.isFinished && ($0.subject == volume.name || $0.volumes.contains(volume.name))
     }
@@ -39,38 +38,5 @@ package enum VolumeMoves {
     if let running = transaction.view.unfinishedOperation(.drainNode, of: node.id.rawValue) { return running.id }
     let operation = ClusterOperation(id: .random(), .drainNode(grace: grace), subject: node.id.rawValue)
     return try Operations.start(operation, in: &transaction)
-  }
-
-  /// Moves a volume within the client's call, as 0.2.0 did. No operation is stored, so 0.2.0 managers can take part.
-  package static func moveWithinCall(
-    _ name: String, as plan: VolumeMovePlan, _ context: OperationContext, report: @escaping VolumeCopier.Report
-  ) async throws {
-    let store = context.store
-    let node = plan.target
-    try context.nodes.requireNodes(of: plan)
-    try await report(CopyProgress("stopping"))
-    try await store.withLockedVolumes("moved to node \(node)", in: context.term) {
-      try VolumeMovePlan(moving: $0.findVolume(name), to: $0.findNode(node.rawValue), in: $0).volumes
-    } _: { volumes in
-      var copied: Set<VolumeID> = []
-      do {
-        for volume in volumes where try await context.nodes.copy(volume, to: node, report: report) {
-          copied.insert(volume.id)
-        }
-      } catch {
-        let copies = volumes.compactMap { $0.copyLocation(on: node) }
-        for copy in copies { await VolumeDeletion.dispose(of: copy, context) }
-        throw error
-      }
-      // If this update throws, it may still have committed, so keep both copies. The unused copy shows up as unknown.
-      try await store.update { [copied] transaction in
-        for volume in volumes {
-          try VolumeLocks.switchToCopy(
-            of: volume, on: node, hasData: copied.contains(volume.id), now: store.now(), in: &transaction)
-        }
-      }
-      for old in volumes.compactMap(\.location) { await VolumeDeletion.dispose(of: old, context) }
-    }
-    try await report(CopyProgress("done"))
   }
 }

@@ -94,6 +94,7 @@ package enum VolumeRecords {
     var volume = view.volume(named: name) ?? ClusterVolume(id: .random(), name: name)
     try volume.requireUnlocked()
     try volume.requireOwnData(toBe: "given other data")
+    try view.refuseOutdated(node)
     if let holder = view.volumes.first(where: {
       $0.dataID == copy.dataID && $0.nodeID == node && $0.id != volume.id
     }) {
@@ -116,8 +117,7 @@ package enum VolumeRecords {
   private static func noteDiscard(
     of volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
-    guard var cluster = transaction.view.cluster, volume.name != volume.path, transaction.view.supports(.dataRecords)
-    else { return }
+    guard var cluster = transaction.view.cluster, volume.name != volume.path else { return }
     cluster.discardedVolumes[volume.name.lowercased()] = max(now, volume.usedAt ?? now)
     let newestFirst = cluster.discardedVolumes.sorted { ($0.value, $0.key) > ($1.value, $1.key) }
     for (name, _) in newestFirst.dropFirst(mostDiscards) { cluster.discardedVolumes[name] = nil }
@@ -158,7 +158,7 @@ package enum VolumeRecords {
     where volume.owner?.isOf(service) == true && volume.owner?.isRenewed == false {
       try RestoreWait.refuse("renew the anonymous volumes of \(service.spec.name)", in: transaction.view)
       volume.owner?.isRenewed = true
-      if transaction.view.supports(.dataRecords) { volume.disposal = disposal }
+      volume.disposal = disposal
       try transaction.put(volume)
     }
   }

@@ -13,20 +13,15 @@ enum DisposalResult: Equatable, Sendable {
 
 extension VolumeCopier {
   /// Moves the directory to its node's trash if `location.trashed` is set, and otherwise deletes it.
-  func dispose(of location: DataLocation, in view: StoreView) async -> DisposalResult {
+  func dispose(of location: DataLocation) async -> DisposalResult {
     guard let node = try? operations(on: location.node, for: location.volume) else {
       return .left(reason: "it cannot be reached")
     }
-    let hasTrash = view.featureLevel(of: location.node) >= .dataRecords
     do {
       return try await withDeadline(.seconds(30)) {
         guard let record = location.trashed else {
           try await node.deleteVolume(location.dataID)
           return .gone
-        }
-        if !hasTrash {
-          let isThere = try await !node.listVolumes(location.dataID, withSizes: false).isEmpty
-          return isThere ? .left(reason: "its version of Warren has no trash") : .gone
         }
         try await node.trashVolume(record)
         return .trashed
@@ -41,11 +36,10 @@ extension VolumeCopier {
   /// Trashes or deletes the volume's directory, as its `disposal` says.
   /// - Returns: false when the caller should try again.
   func dispose(of volume: ClusterVolume, in view: StoreView, now: Timestamp) async -> Bool {
-    guard let location = volume.location(toTrash: volume.disposal == .trash, now: now),
-      let node = view.node(location.node)
+    guard let location = volume.location(toTrash: volume.disposal == .trash, now: now), view.node(location.node) != nil,
+      case .left = await dispose(of: location)
     else { return true }
-    guard case .left = await dispose(of: location, in: view) else { return true }
-    return isConnected(node.id) && node.description.featureLevel < .dataRecords
+    return false
   }
 }
 

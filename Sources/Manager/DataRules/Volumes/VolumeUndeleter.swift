@@ -28,6 +28,7 @@ package enum VolumeUndeleter {
   }
 
   package static func start(_ request: UndeleteRequest, in transaction: inout StoreTransaction) throws -> OperationID {
+    try transaction.view.refuseOutdated(request.node)
     // Another operation on the same directory could move it to the trash again.
     for other in transaction.view.operations where !other.isFinished {
       var held = other.garbage.map(\.dataID)

@@ -214,7 +214,7 @@ package enum VolumeUsage {
   ) -> [ClusterVolume] {
     let isFirstMount = !task.status.hasMountedVolumes
     let hasNewState = task.status.state != report.state
-    guard report.hasMountedVolumes, isFirstMount || hasNewState, view.supports(.volumes) else { return [] }
+    guard report.hasMountedVolumes, isFirstMount || hasNewState else { return [] }
     var changed: [ClusterVolume] = []
     let servesSlot = task.isMeantToRun && report.state == .running
     for binding in task.allVolumes(imageVolumes: report.bounded.anonymousVolumes) {

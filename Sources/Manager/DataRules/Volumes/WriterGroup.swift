@@ -143,7 +143,7 @@ package struct WriterGroup {
     let fitting = services.map { Set(Scheduler.nodes(fitting: $0, beside: view.tasks, nodes: view.nodes, now: now)) }
     let standby = records.lazy.compactMap { view.standbyGroup(of: $0.id) }.first?.standbyNode
     let nodes = view.nodes.filter { node in
-      fitting.allSatisfy { $0.contains(node.id) } && node.description.featureLevel >= .survival && isFree(node.id)
+      fitting.allSatisfy { $0.contains(node.id) } && !node.isOutdated && isFree(node.id)
         && records.allSatisfy { $0.shared?.isUsable(on: node.id) == true } && placement.shortage(on: node) == nil
     }
     return nodes.map { ($0.id == standby ? 0 : 1, view.expectedLoad(on: $0.id), $0.id) }.sorted { $0 < $1 }.map(\.2)

@@ -113,3 +113,11 @@ extension Dispatcher {
       WarrenError(.failedPrecondition, "Node \(node) was removed from the cluster. To use it again, join it again."))
   }
 }
+
+extension StoreChange {
+  /// Whether nodes that mount the volume need its credentials again.
+  fileprivate var changesCredentials: Bool {
+    guard case .volume(let old, let new?) = self else { return false }
+    return !new.options.sealed.isEmpty && old?.options.sealed != new.options.sealed
+  }
+}

@@ -12,8 +12,12 @@ extension Dispatcher {
   /// it has ended. If a reported task is not in the store, the worker is told to remove it.
   /// - Throws: `permissionDenied`, and stores nothing, when one of the tasks belongs to another node.
   package func report(node: NodeID, _ updates: [TaskStatusUpdate]) async throws {
-    if updates.isEmpty { return }
     let view = store.view
+    // Waiting here would delay the session's lease requests. On this code, a worker keeps its session and retries.
+    guard view.isMigrated else {
+      throw WarrenError(.resourceExhausted, "The store has not been migrated yet. Report again later.")
+    }
+    if updates.isEmpty { return }
     for update in updates {
       if let owner = view.task(update.taskID)?.nodeID, owner != node {
         throw WarrenError(

@@ -197,7 +197,7 @@ package actor Dispatcher {
   private func register(_ node: ClusterNode, isHere: Bool, isManager: Bool? = nil) async throws {
     try checkRunning()
     try node.validate()
-    try await store.update { transaction in
+    try await store.updateBeforeMigration { transaction in
       let stored = transaction.view.node(node.id)
       if stored == nil,
         !isHere || node.keys.contains(where: { transaction.view.cluster?.removedKeys.contains($0) == true })
@@ -225,7 +225,7 @@ package actor Dispatcher {
       }
     }
     if let faults = node.faults, faults != store.view.node(node.id)?.faults ?? NodeFaults() {
-      try await store.update { try NodeReports.record(faults, of: node.id, in: &$0) }
+      try await store.updateBeforeMigration { try NodeReports.record(faults, of: node.id, in: &$0) }
     }
     postponed[node.id] = nil
   }

@@ -17,15 +17,14 @@ struct NodeState: Equatable {
   }
 
   init(of node: NodeID, in view: StoreView) {
-    let level = view.node(node)?.description.featureLevel ?? .base
-    tasks = view.tasks(onNode: node).filter { $0.isPlaced && $0.requiredFeatureLevel <= level }.sorted { $0.id < $1.id }
+    tasks = view.tasks(onNode: node).filter(\.isPlaced).sorted { $0.id < $1.id }
     // A task needs its secrets until it has stopped, not only while it is meant to run.
     let live = tasks.filter { !$0.status.state.isTerminal }
-    for binding in live.flatMap(\.sealedVolumes) where level >= .dataRecords {
+    for binding in live.flatMap(\.sealedVolumes) {
       guard let volume = view.volume(binding.volumeID) else { continue }
       secrets[binding.credentialsID] = SecretGrant(isMemoryOnly: false, sealed: volume.options.sealed)
     }
-    guard level >= .secrets, !view.secrets.isEmpty else { return }
+    if view.secrets.isEmpty { return }
     let referenced = live.flatMap { $0.spec.container.secretReferences.map(\.reference.valueID) }
     let upcoming = live.compactMap(\.nextImage?.reference)
     let logins = Set(live.map(\.spec.container.image) + upcoming)

@@ -29,8 +29,8 @@ struct WorkerSession {
   /// The secrets that the worker has been sent.
   var granted: [SecretValue.ID: NodeState.SecretGrant] = [:]
 
-  /// The networks whose records the worker has been sent; nil if its feature level predates networks.
-  var networks: Set<String>?
+  /// The networks whose records the worker has been sent.
+  var networks: Set<String> = []
   /// The networks that the node has left, with the log index at which that was noticed. The store watch may lag behind
   /// that index, so removals of these networks' records are still sent until the watch catches up.
   var leftNetworks: [String: LogIndex] = [:]
@@ -49,17 +49,13 @@ struct WorkerSession {
     toldUntil = view.index
     granted = [:]
     let state = NodeState(of: node, in: view)
-    let tasks = readable(state.tasks, by: node, in: view)
-    var assignment = Assignment.complete(tasks, secrets: grant(state.secrets, view).updated)
+    var assignment = Assignment.complete(state.tasks, secrets: grant(state.secrets, view).updated)
     let ingress = IngressProjection(view, sealer: sealer)
     reach = ingress.reach
     assignment.ingress.updated = ingress.records(of: node, in: view)
     sentIngress = Set(assignment.ingress.updated)
-    let hasNetworks = (view.node(node)?.description.featureLevel ?? .base) >= .networks
-    networks = hasNetworks ? NetworkProjection.networks(of: view.tasks(onNode: node), reach: reach) : nil
-    if let networks {
-      assignment.network.updated = NetworkProjection.records(visibleIn: networks, reach: reach, in: view)
-    }
+    networks = NetworkProjection.networks(of: view.tasks(onNode: node), reach: reach)
+    assignment.network.updated = NetworkProjection.records(visibleIn: networks, reach: reach, in: view)
     hasCatalog = CatalogProjection.needsCatalog(view.tasks(onNode: node))
     if hasCatalog { assignment.catalog.updated = CatalogProjection.catalogRecords(in: view) }
     sentPlans = BackupPlans.backupPlans(of: node, sealer: sealer, in: view)
@@ -88,9 +84,7 @@ struct WorkerSession {
     }
     toldUntil = max(toldUntil, index)
     var assignment = Assignment()
-    if let networks {
-      assignment.network = shared.filter(for: networks, left: Set(leftNetworks.keys), reach: reach)
-    }
+    assignment.network = shared.filter(for: networks, left: Set(leftNetworks.keys), reach: reach)
     if hasCatalog { assignment.catalog = catalog }
     if let changes {
       assignment.tasks = Changes(
@@ -102,7 +96,6 @@ struct WorkerSession {
       if !view.secrets.isEmpty || !granted.isEmpty || hasCredentials {
         assignment.secrets = grant(NodeState(of: node, in: view).secrets, view)
       }
-      assignment.tasks.updated = readable(assignment.tasks.updated, by: node, in: view)
       join(NetworkProjection.networks(of: own, reach: reach), view, adding: &assignment.network)
     }
     leftNetworks = leftNetworks.filter { $0.value > index }
@@ -150,7 +143,8 @@ struct WorkerSession {
 
   /// Adds to `changes` the records of newly joined networks, and removals for the networks that the node has left.
   private mutating func join(_ new: Set<String>, _ view: StoreView, adding changes: inout Changes<NetworkRecord>) {
-    guard let old = networks, old != new else { return }
+    let old = networks
+    if old == new { return }
     networks = new
     for name in old.subtracting(new) { leftNetworks[name] = view.index }
     let differing = NetworkProjection.records(of: old.symmetricDifference(new), reach: reach, in: view).filter {

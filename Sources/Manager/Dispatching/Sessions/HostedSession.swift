@@ -83,7 +83,8 @@ struct HostedSession: Sendable {
       { for await (request, number) in requests { try await answer(request, number) } },
       {
         defer { service.workers.disconnect(peer, session: session) }
-        for await message in service.workers.connect(peer, session: session) { try await response.write(message) }
+        let operations = service.workers.connect(peer, session: session, outdatedReason: node.outdatedReason)
+        for await message in operations { try await response.write(message) }
       },
       {
         try await service.managers.follow { list in

@@ -77,7 +77,7 @@ extension CertificateProblem {
 extension OrderPlanner {
   /// Returns why the host name has no certificate, or nil if a certificate will be issued automatically.
   package func problem(ofUncovered name: String) -> CertificateProblem? {
-    let isWildcard = HostName.isWildcard(name) && !isIssuedHere(name)
+    let isWildcard = HostName.isWildcard(name) && !HostName.isPrivate(name)
     guard isWildcard || view.certificates.count >= Self.mostCertificates else { return nil }
     let reason = isWildcard ? "a wildcard needs a DNS provider" : "the limit is \(Self.mostCertificates) certificates"
     return CertificateProblem(

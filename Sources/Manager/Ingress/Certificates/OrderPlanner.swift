@@ -34,7 +34,7 @@ package struct OrderPlanner {
   /// The names that get an automatic certificate.
   var missing: [String] {
     let wanted = uncovered.map(\.name) + dashboardNames.filter { coverage.responsible(for: $0) == nil }
-    let names = Set(wanted).filter { !HostName.isWildcard($0) || isIssuedHere($0) }
+    let names = Set(wanted).filter { !HostName.isWildcard($0) || HostName.isPrivate($0) }
     return Array(names.sorted().prefix(max(0, Self.mostCertificates - view.certificates.count)))
   }
 
@@ -57,12 +57,10 @@ package struct OrderPlanner {
     }
   }
 
-  func isIssuedHere(_ name: String) -> Bool { HostName.isPrivate(name) && view.supports(.verification) }
-
   /// Whether the cluster's own CA issues this certificate, instead of the ACME server. False if the user added the
   /// certificate explicitly, or if the configured ACME server has already issued it.
   func isIssuedHere(_ certificate: IngressCertificate) -> Bool {
-    certificate.source == .automatic && certificate.names.allSatisfy(isIssuedHere)
+    certificate.source == .automatic && certificate.names.allSatisfy(HostName.isPrivate)
       && certificate.issued?.server != server
   }
 

@@ -31,8 +31,6 @@ struct PrivateIssuer {
     self.now = now
     let labels = Set(names.filter(Self.mustList) + (old?.singleLabels ?? [])).sorted()
     if labels == old?.singleLabels { return }
-    try transaction.raiseFeatureLevel(to: .verification)
-    cluster = transaction.view.cluster ?? cluster
     let sealed =
       try old?.sealedKey
       ?? keys.shared(in: transaction.view).seal(Array(key.rawRepresentation), for: .privateAuthorityKey)

@@ -15,9 +15,7 @@ package struct IngressProjection {
     reach = IngressReach(published, proxy: proxy.id)
     // Include eligible nodes that have no proxy task. After an outage, such a node may still run a proxy that needs
     // certificates.
-    let eligible = view.workers(matching: proxy.spec.task.placement.constraints).filter {
-      $0.availability == .active && $0.description.featureLevel >= .availability
-    }
+    let eligible = view.workers(matching: proxy.spec.task.placement.constraints).filter { $0.availability == .active }
     proxyNodes = view.ingressNodes
     nodes = proxyNodes.union(eligible.map(\.id))
     let isBehindProxy = view.ingressSettings?.trustedProxies.isEmpty == false
@@ -26,8 +24,7 @@ package struct IngressProjection {
       shared.append(.route(route))
     }
     shared += CertificateQueries.certificateRecords(sealer: sealer, in: view)
-    // `.peers` is sent only if every node is new enough to know that record.
-    if eligible.count > 1, nodes.allSatisfy({ view.featureLevel(of: $0) >= .verification }) { shared.append(.peers) }
+    if eligible.count > 1 { shared.append(.peers) }
   }
 
   package func records(of node: NodeID, in view: StoreView) -> [IngressRecord] {

@@ -78,7 +78,6 @@ package enum IngressRules {
   }
 
   package static func setIngress(_ settings: IngressSettings?, in transaction: inout StoreTransaction) throws {
-    if settings != nil { try transaction.raiseFeatureLevel(to: .availability) }
     guard var cluster = transaction.view.cluster else { return }
     cluster.ingress = settings
     try transaction.put(cluster)

@@ -75,7 +75,7 @@ extension StoreView {
       let own = tasks.filter { $0.nodeID == node.id }
       if node.state != .ready { return "node \(node.id) is \(node.state), so its proxy is off or has old routes" }
       if own.contains(where: \.status.isServing) { return nil }
-      if node.description.featureLevel < .availability { return "node \(node.id) has no proxy; upgrade Warren there" }
+      if let reason = node.outdatedReason { return "the proxy on node \(node.id) is not ready; \(reason)" }
       let reason = own.map(\.status.message).first { !$0.isEmpty } ?? "see: warren service ps \(proxy.spec.name)"
       return "the proxy on node \(node.id) is not ready; \(reason)"
     }

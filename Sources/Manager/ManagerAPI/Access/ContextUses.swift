@@ -27,7 +27,7 @@ struct ContextUses: Sendable {
       attempts[peer.serial] = now
       return true
     }
-    guard isDue, view.supports(.verification) else { return }
+    guard isDue else { return }
     Task.detached { [store] in
       try? await store.update { transaction in
         if peer.identity.isLimited, transaction.view.contexts[context.id] == nil { return }

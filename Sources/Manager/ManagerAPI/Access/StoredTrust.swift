@@ -41,7 +41,7 @@ package final class StoredTrust: Sendable {
     guard peer.identity.role == .worker,
       store.view.node(peer.identity.node)?.keys.contains(peer.keyFingerprint) == false
     else { return }
-    try await store.update { transaction in
+    try await store.updateBeforeMigration { transaction in
       do throws(CertificateRefusal) { try transaction.view.standing.check(peer, mayChangeRole: true) } catch {
         throw error.error
       }

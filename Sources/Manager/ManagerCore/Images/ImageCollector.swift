@@ -38,12 +38,10 @@ package struct ImageCollector: Sendable {
   }
 
   func collect() async throws {
-    guard store.view.supports(.verification) else { return }
     let retention = ImageRetention(now: store.now())
     try await store.update(in: loops.term) { try retention.noteUses(in: &$0) }
     await withDiscardingTaskGroup { group in
-      // Skip nodes of older versions, which would ignore the list of names and remove all their unused images.
-      for (node, names) in retention.expired(in: store.view) where store.view.featureLevel(of: node) >= .verification {
+      for (node, names) in retention.expired(in: store.view) where store.view.node(node)?.isOutdated == false {
         group.addTask {
           do { try await remove(names, from: node) } catch {
             loops.logger.warning("image.not-collected", metadata: ["node": "\(node)", "error": "\(error)"])

@@ -9,11 +9,11 @@ package enum ImageRecords {
     var record = transaction.view.images[loaded.id] ?? loaded
     if record.digests != loaded.digests || record.nodes.isEmpty {
       record.nodes = []
-      record.origin = transaction.view.supports(.operability) ? .local : .unknown
+      record.origin = .local
       record.originDigest = ""
     }
     record.digests = loaded.digests
-    record.layers = transaction.view.supports(.survival) ? loaded.layers : []
+    record.layers = loaded.layers
     record.archiveBytes = loaded.archiveBytes
     record.lastUser = ""
     record.unusedSince = nil
@@ -26,7 +26,6 @@ package enum ImageRecords {
   package static func follow(_ image: String, ifRegistryHas digest: String, in transaction: inout StoreTransaction)
     throws
   {
-    try transaction.view.require(.operability)
     let records = transaction.view.imageRecords(named: image)
     if records.isEmpty {
       throw WarrenError(.notFound, "no image \(image.quoted) was built or loaded; see: warren image list")
@@ -43,8 +42,7 @@ package enum ImageRecords {
 
   /// Marks the image as coming from its registry, after a check has found the image there.
   package static func confirmOrigin(of asked: ImageRecord, in transaction: inout StoreTransaction) throws {
-    guard transaction.view.supports(.operability), var record = transaction.view.images[asked.id],
-      record.digests == asked.digests, record.origin == .unknown
+    guard var record = transaction.view.images[asked.id], record.digests == asked.digests, record.origin == .unknown
     else { return }
     record.origin = .registry
     try transaction.put(record)
@@ -58,7 +56,7 @@ package enum ImageRecords {
   package static func noteMove(
     of known: [ImageRecord], on node: NodeID, to images: [NodeImage], in transaction: inout StoreTransaction
   ) throws {
-    guard transaction.view.supports(.operability), let name = known.first?.name else { return }
+    guard let name = known.first?.name else { return }
     let own = images.filter { $0.reference.prefix { $0 != "@" } == name }
     let stale = transaction.view.images.filter { $0.name == name && !own.contains(where: $0.matches) }
     try forgetImages(Set(stale.map(\.id.rawValue)), on: node, in: &transaction)

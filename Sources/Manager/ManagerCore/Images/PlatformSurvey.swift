@@ -36,7 +36,7 @@ package struct PlatformSurvey: Sendable {
   package func ask(about specs: [ServiceSpec], repeatingRefusals: Bool = true) async throws {
     guard isNeeded else { return }
     let view = context.store.view
-    let workers = view.nodes.filter { context.nodes.isConnected($0.id) }.sorted(on: \.id)
+    let workers = view.nodes.filter { context.nodes.isConnected($0.id) && !$0.isOutdated }.sorted(on: \.id)
     let answers = await withTaskGroup(of: (architecture: String, image: String, isSupported: Bool?).self) { group in
       for (architecture, nodes) in Dictionary(grouping: workers, by: \.description.architecture) {
         // Ask only nodes that are allowed to run the service, because the query carries the registry's login.
@@ -85,7 +85,7 @@ package struct PlatformSurvey: Sendable {
       if loaded.isEmpty || nodes.contains(where: { loaded.contains($0.description.architecture) }) { return true }
       // The record describes only the last load. A node of this architecture may have loaded the same name before.
       for node in nodes {
-        let images = try await context.operations(on: node.id, needing: .base).listImages()
+        let images = try await context.operations(on: node.id).listImages()
         if images.contains(where: { $0.reference == name }) { return true }
       }
       return false
@@ -95,7 +95,7 @@ package struct PlatformSurvey: Sendable {
     }
     guard container.options.pullPolicy != .never, let node = nodes.first else { return nil }
     let login = try context.sealer.login(for: name, in: view)
-    return try await context.operations(on: node.id, needing: .resilience).hasPlatform(of: name, login: login)
+    return try await context.operations(on: node.id).hasPlatform(of: name, login: login)
   }
 
   /// - Parameter answers: whether each image is supported, keyed by architecture and then by image.
@@ -122,6 +122,7 @@ extension StoreChange {
         || old?.spec.task.placement != new.spec.task.placement
     case .node(let old, let new?):
       old?.state != new.state || old?.labels != new.labels || old?.description.underlay != new.description.underlay
+        || old?.isOutdated != new.isOutdated
     case .image(let old, let new): old?.nodes != new?.nodes
     default: false
     }

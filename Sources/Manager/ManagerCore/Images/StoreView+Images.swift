@@ -47,14 +47,9 @@ extension StoreView {
   /// Returns the nodes that may be asked for a copy of an image.
   ///
   /// If the image has no record, for example because 0.2.0 loaded it, only managers are trusted, since root on a
-  /// manager is an administrator. While any manager is too old for image records, all nodes are trusted, as they would
-  /// be if that manager were the leader.
+  /// manager is an administrator.
   package func imageSources(_ record: ImageRecord?, for destination: NodeID) -> [NodeID] {
-    let keepsRecords = supports(.safeguards)
-    return nodes.filter { node in
-      guard node.id != destination, node.description.featureLevel >= .stacks else { return false }
-      return record?.nodes.contains(node.id) ?? (node.memberID != 0 || !keepsRecords)
-    }.map(\.id)
+    nodes.filter { $0.id != destination && record?.nodes.contains($0.id) ?? ($0.memberID != 0) }.map(\.id)
   }
 }
 

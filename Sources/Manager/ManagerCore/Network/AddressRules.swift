@@ -11,7 +11,6 @@ package enum AddressRules {
       guard transaction.view.nodes.contains(where: { $0.description.underlay != nil }),
         let range = try? availableRange(in: transaction.view)
       else { return }
-      try transaction.raiseFeatureLevel(to: .networks)
       guard var cluster = transaction.view.cluster else { return }
       cluster.range = range
       cluster.requestedRange = nil
@@ -62,7 +61,6 @@ package enum AddressRules {
   /// - Throws: `failedPrecondition` saying why the cluster network is off.
   package static func availableRange(in view: StoreView) throws(WarrenError) -> ClusterRange {
     if let range = view.cluster?.range { return range }
-    try view.require(.networks)
     return try AddressAllocator.chooseRange(requested: view.cluster?.requestedRange, nodes: view.nodes)
   }
 

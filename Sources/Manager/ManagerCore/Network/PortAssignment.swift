@@ -10,7 +10,7 @@ package enum PortAssignment {
     of template: TaskSpec, previous: TaskSpec? = nil, in view: StoreView
   ) throws(WarrenError) -> TaskSpec {
     var result = try numberingPorts(of: template, previous: previous, in: view)
-    guard !result.ports.isEmpty, result.network == .bridge, view.supports(.verification) else { return result }
+    guard !result.ports.isEmpty, result.network == .bridge else { return result }
     let earlier = Dictionary(grouping: previous?.ports ?? [], by: \.hostPort)
     for (index, port) in result.ports.enumerated() {
       let old = earlier[port.hostPort]?.first { ($0.hostIP, $0.transport) == (port.hostIP, port.transport) }

@@ -55,11 +55,8 @@ package struct OperationContext: Sendable {
     return operation.findings
   }
 
-  /// - Throws: `failedPrecondition` if the node has no session, or its feature level is too low.
-  package func operations(on node: NodeID, needing level: FeatureLevel) throws(WarrenError) -> any NodeOperations {
-    guard store.view.featureLevel(of: node) >= level else {
-      throw WarrenError(.failedPrecondition, "node \(node) is too old for \(level.features); upgrade Warren there")
-    }
+  /// - Throws: `failedPrecondition` if the node has no session.
+  package func operations(on node: NodeID) throws(WarrenError) -> any NodeOperations {
     if let operations = try? nodes.operations(on: node, for: "") as? any NodeOperations { return operations }
     throw WarrenError(.failedPrecondition, "node \(node) is not connected; try again when it is back")
   }

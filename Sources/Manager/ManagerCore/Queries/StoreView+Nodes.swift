@@ -7,14 +7,8 @@ extension StoreView {
     node(id).map { $0.state != .ready || $0.availability != .active } ?? true
   }
 
-  /// The nodes that receive the Raft log.
-  package var logHolders: [ClusterNode] {
-    struct LogHolders { let nodes: [ClusterNode] }
-    return nodes.derived { LogHolders(nodes: $0.filter(\.holdsLog)) }.nodes
-  }
-
   /// The workers that can be asked for their data.
-  package var dataNodes: [ClusterNode] { nodes.filter { $0.isWorker && $0.description.featureLevel >= .volumes } }
+  package var dataNodes: [ClusterNode] { nodes.filter(\.isWorker) }
 
   /// After a cluster restore, the workers that have not yet answered and may have newer data than the backup.
   package var awaitedNodes: [NodeID] { cluster?.dataRecovery?.awaited.sorted() ?? [] }
@@ -30,6 +24,4 @@ extension StoreView {
   package func isReady(_ id: NodeID?) -> Bool {
     id.flatMap(node).map { $0.state == .ready && $0.isWorker } == true
   }
-
-  package func featureLevel(of id: NodeID) -> FeatureLevel { node(id)?.description.featureLevel ?? .base }
 }

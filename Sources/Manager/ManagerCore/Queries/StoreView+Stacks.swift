@@ -3,14 +3,7 @@ package import ClusterStore
 import Orchestration
 
 extension StoreView {
-  /// Whether every manager supports this feature level.
-  package func supports(_ level: FeatureLevel) -> Bool { (try? require(level)) != nil }
-
-  package func require(_ level: FeatureLevel) throws(WarrenError) { try level.require(ofManagersAmong: logHolders) }
-
-  /// - Throws: `notFound`, or `failedPrecondition` while a manager is too old for stored stacks.
   package func findStack(_ name: String) throws(WarrenError) -> ClusterStack {
-    try require(.operations)
     if let stack = stack(name) { return stack }
     throw WarrenError(missing: .stack(name), "there is no stack \(name)", see: "warren stack list")
   }

@@ -3,9 +3,9 @@ import ClusterSecurity
 package import ClusterStore
 
 extension SecretSealer {
-  /// Returns the volume with its credentials sealed. They stay in clear while a manager is too old to open them.
+  /// Returns the volume with its credentials sealed.
   package func sealed(_ volume: ClusterVolume, in view: StoreView) throws -> ClusterVolume {
-    guard volume.options.hasClearCredentials, view.supports(.dataRecords) else { return volume }
+    guard volume.options.hasClearCredentials else { return volume }
     var stored = volume
     stored.options = volume.options.withoutPasswords
     stored.options.sealed = try keys().shared(in: view).seal(volume.options.encoded, for: .volumeOptions)

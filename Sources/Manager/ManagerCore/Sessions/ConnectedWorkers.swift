@@ -22,9 +22,10 @@ package final class ConnectedWorkers: Sendable {
   package func newSession() -> UInt64 { table.withLockedValue { $0.nextNumber() } }
 
   /// Registers a session, and returns the messages to send over it. Call `disconnect` when the session ends.
-  package func connect(_ node: NodeID, session: UInt64) -> Messages {
+  /// - Parameter outdatedReason: `ClusterNode.outdatedReason` of the node as it has announced itself.
+  package func connect(_ node: NodeID, session: UInt64, outdatedReason: String? = nil) -> Messages {
     let (messages, sink) = Messages.makeStream()
-    let failed = table.withLockedValue { $0.connect(node, session: session, sink) }
+    let failed = table.withLockedValue { $0.connect(node, session: session, sink, outdatedReason: outdatedReason) }
     guard let failed else {
       sink.finish()
       return messages

@@ -31,3 +31,18 @@ package enum OperationKind: CaseIterable, Sendable {
     }
   }
 }
+
+extension Warren_V1_OperationStart.OneOf_Request {
+  /// Whether the call only reads, or keeps a backup or a standby going. An outdated node ignores the fields that it
+  /// does not know, so any other call might change more than it names.
+  var isSafeOnOutdatedNode: Bool {
+    switch self {
+    case .logs, .listProcesses, .copyFrom, .listListeners, .listUsage, .listUsageHistory, .measureDisks: true
+    case .listImages, .exportImage, .findLayer, .lookUpTag, .checkPlatform: true
+    case .listPeers, .probePorts, .probeAddress: true
+    case .listVolumes, .exportVolume, .checksumVolume, .listTrash, .surveyData, .getSyncBase: true
+    case .probeRepository, .runBackup, .listReplicas, .syncReplica, .getGrantorStatus: true
+    default: false
+    }
+  }
+}

@@ -18,6 +18,7 @@ package struct OperationTable {
   private struct Session {
     var number: UInt64
     var sink: ConnectedWorkers.Messages.Continuation
+    var outdatedReason: String?
     var operations: [UInt64: OperationKind] = [:]
   }
 
@@ -34,12 +35,12 @@ package struct OperationTable {
 
   /// Registers a session. Returns the callers that were still waiting on the node's previous session, or nil if the
   /// node already has a newer session.
-  mutating func connect(_ node: NodeID, session: UInt64, _ sink: ConnectedWorkers.Messages.Continuation)
-    -> [Continuation]?
-  {
+  mutating func connect(
+    _ node: NodeID, session: UInt64, _ sink: ConnectedWorkers.Messages.Continuation, outdatedReason: String? = nil
+  ) -> [Continuation]? {
     let former = sessions[node]
     if let former, former.number > session { return nil }
-    sessions[node] = Session(number: session, sink: sink)
+    sessions[node] = Session(number: session, sink: sink, outdatedReason: outdatedReason)
     return former.map { removeWaiting(of: $0) } ?? []
   }
 
@@ -56,6 +57,9 @@ package struct OperationTable {
   /// Tells the node to start an operation. Returns an error if it cannot start.
   mutating func begin(_ start: Warren_V1_OperationStart, on node: NodeID, _ operation: Waiting) -> WarrenError? {
     guard let session = sessions[node] else { return ConnectedWorkers.lost(node) }
+    if let reason = session.outdatedReason, start.request?.isSafeOnOutdatedNode != true {
+      return WarrenError(.failedPrecondition, reason)
+    }
     let kind = OperationKind(start.request)
     if session.operations.values.count(where: { $0 == kind }) >= kind.limit {
       return WarrenError(

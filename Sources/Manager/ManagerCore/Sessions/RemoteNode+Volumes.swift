@@ -15,7 +15,8 @@ extension RemoteNode {
   }
 
   func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws -> ExportConsistency {
-    var consistency: ExportConsistency = exclusive ? .consistent : .live(reason: "its node runs an older version")
+    var consistency: ExportConsistency =
+      exclusive ? .consistent : .live(reason: "its node did not say how it made the archive")
     var request = Warren_V1_VolumeOperation()
     request.dataID = data
     request.exclusive = exclusive

@@ -35,7 +35,6 @@ package enum DashboardRules {
   }
 
   package static func enable(_ settings: DashboardSettings, in transaction: inout StoreTransaction) throws {
-    try transaction.raiseFeatureLevel(to: .operability)
     guard var cluster = transaction.view.cluster else { throw NodeAdmission.noAuthority }
     cluster.dashboard = settings
     cluster.disabledDashboard = nil

@@ -83,8 +83,8 @@ package struct NodeAdmission: Sendable {
     if node.description.featureLevel < cluster.featureLevel {
       throw WarrenError(
         .failedPrecondition,
-        "node \(node.id) cannot be a manager; the cluster uses \(cluster.featureLevel.features), which its version of Warren "
-          + "lacks; upgrade Warren on \(node.id), then try again")
+        "node \(node.id) cannot be a manager; its version of Warren cannot read the cluster's data; "
+          + "upgrade Warren on \(node.id), then try again")
     }
     cluster.lastMemberID = max(cluster.lastMemberID, transaction.view.nodes.map(\.memberID).max() ?? 0) + 1
     try transaction.put(cluster)
@@ -96,7 +96,8 @@ package struct NodeAdmission: Sendable {
   ///   the old one.
   package func renew(_ peer: VerifiedCertificate, request: [UInt8], asNewMember: Bool = false) async throws -> Issued {
     let keys = try sealingKeys()
-    return try await store.update { transaction in
+    // After a long stop, a manager needs a new certificate before it can announce its version.
+    return try await store.updateBeforeMigration { transaction in
       let view = transaction.view
       let authority = try Self.authority(in: view, keys)
       if let node = view.node(peer.identity.node) { try Self.checkSettled(node) }

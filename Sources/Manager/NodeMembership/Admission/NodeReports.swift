@@ -3,7 +3,7 @@ import ClusterSecurity
 package import ClusterStore
 package import X509
 
-/// Stores facts that are only used to detect problems. No feature level is needed: older managers keep unknown fields.
+/// Stores facts that are only used to detect problems.
 package enum NodeReports {
   private static let mostContexts = 100
   /// A client certificate that is valid for less than this is meant to expire, so its expiry is not reported.
@@ -21,7 +21,6 @@ package enum NodeReports {
     }
     faults.failedHelpers = faults.failedHelpers.prefix(8).map { $0.clipped(toBytes: 64) }
     faults.unfinishedTakeovers = faults.unfinishedTakeovers.prefix(64).map { $0.clipped(toBytes: 64) }
-    if !transaction.view.supports(.survival) { faults.isTakeoverRunning = false }
     faults.dashboardProblem = faults.dashboardProblem.clipped(toBytes: 300)
     faults.largestItems = faults.largestItems.prefix(NodeFaults.mostLargestItems).map { item in
       var item = item
@@ -35,7 +34,6 @@ package enum NodeReports {
       var disk = disk
       disk.directory = disk.directory.clipped(toBytes: 200)
       disk.fileSystem = disk.fileSystem.clipped(toBytes: 32)
-      if disk.state == .stalled, !transaction.view.supports(.survival) { disk.state = .silent }
       // A failover depends on the services of a stalled disk.
       let mostServices = disk.state == .stalled ? ClusterNode.mostTasks : 64
       disk.services = disk.services.prefix(mostServices).filter { transaction.view.service(named: $0) != nil }

@@ -36,7 +36,7 @@ package struct MemberLoop {
   }
 
   private func endOverdueReboots(leading: Duration) async throws {
-    guard store.view.nodes.contains(where: \.isRebooting) else { return }
+    guard store.view.isMigrated, store.view.nodes.contains(where: \.isRebooting) else { return }
     try await store.update(in: loops.term) { transaction in
       for stored in transaction.view.nodes {
         let node = NodeRegistration.awaitingReboot(stored, now: store.now(), leading: leading)
@@ -63,7 +63,7 @@ package struct MemberLoop {
     case nil: break
     }
     try await conclude(members.filter { !$0.isLastingManager && !overview.hasMember($0.member) })
-    for manager in managers where !manager.isWorker {
+    for manager in managers where !manager.isWorker && store.view.isMigrated {
       try await note(manager, overview, leading: leading)
     }
   }
@@ -71,7 +71,7 @@ package struct MemberLoop {
   /// Finishes the demotion or removal of nodes that are no longer Raft members.
   private func conclude(_ former: [ClusterNode]) async throws {
     for node in former {
-      try await store.update(in: loops.term) { transaction in
+      try await store.updateBeforeMigration(in: loops.term) { transaction in
         guard var stored = transaction.view.node(node.id), stored.memberID == node.memberID, !stored.isLastingManager
         else { return }
         if stored.leaving { return try NodeRemoval.removeNode(stored, in: &transaction) }

@@ -37,7 +37,6 @@ extension BackupDestination {
   }
 
   func validate(in view: StoreView) throws(WarrenError) {
-    try view.require(.safeguards)
     if let reason = name.whyNotServiceName {
       throw .invalid("the name \(name.quoted) is not valid", reason, "use letters, digits and hyphens")
     }
@@ -54,7 +53,6 @@ extension BackupDestination {
       throw .invalid("--bandwidth is not valid", "it is out of range", "use 1KiB to 1TiB, or 0 for no limit")
     }
     if let drills { _ = try Timetable(drills) }
-    try view.require(requiredFeatureLevel)
     let others = view.backupDestinations.filter { $0.id != id }
     if others.contains(where: { $0.name.lowercased() == name.lowercased() }) {
       throw WarrenError(.alreadyExists, "backup destination \(name) exists; change it with 'warren backup update'")

@@ -20,7 +20,7 @@ package struct BackupLoops: Sendable {
   package func run() async {
     await withDiscardingTaskGroup { group in
       group.addTask { await align() }
-      group.addTask { await repeating("poll-backups", collectRecords) }
+      group.addTask { await repeating("refresh-backups", refreshRecords) }
       group.addTask { await repeating("schedule-drills", scheduleDrills) }
       group.addTask { await removeAbandonedCopies() }
       var served: Set<BackupDestination.ID> = []
@@ -63,30 +63,9 @@ package struct BackupLoops: Sendable {
     }
   }
 
-  private func collectRecords() async throws {
-    // Refresh the set of backup records here too, because a task that ends can change which data is backed up.
+  /// A task that ends can change which data is backed up, and `align` does not wake on tasks.
+  private func refreshRecords() async throws {
     try await store.update(in: loops.term) { try BackupRecords.alignBackups(in: &$0) }
-    let before = store.view.backupRecords
-    await withDiscardingTaskGroup { group in
-      for node in Set(before.compactMap { store.view.volume(VolumeID($0.subject))?.nodeID }) {
-        // Only workers of 0.3.0 are polled. Later ones report on their session.
-        guard store.view.featureLevel(of: node) < .verification else { continue }
-        // Ignore errors. If a node does not answer, the backups of its volumes are shown as overdue.
-        group.addTask { try? await collect(from: node, unchangedSince: before) }
-      }
-    }
-  }
-
-  /// - Parameter before: the records before the poll. A record that has changed since then may have a newer result, and
-  ///   is not overwritten.
-  private func collect(from node: NodeID, unchangedSince before: StoreTable<BackupRecord>) async throws {
-    let records = try await withDeadline(Self.interval, clock: loops.clock) {
-      try await context.operations(on: node).backupRecords()
-    }
-    try await store.update(in: loops.term) { transaction in
-      let unchanged = records.filter { transaction.view.backupRecords[$0.id] == before[$0.id] }
-      try BackupReports.store(unchanged, from: node, in: &transaction)
-    }
   }
 
   private func saveState(_ destination: BackupDestination) async throws {

@@ -35,7 +35,7 @@ package enum BackupPlans {
   /// Returns a backup plan for each destination that the node has data for, so the node gets no other credentials.
   /// Omits a destination whose credentials cannot be decrypted; the backup of the cluster state reports that error.
   package static func backupPlans(of node: NodeID, sealer: SecretSealer, in view: StoreView) -> [BackupPlan] {
-    guard !view.backupDestinations.isEmpty, view.featureLevel(of: node) >= .safeguards else { return [] }
+    guard !view.backupDestinations.isEmpty else { return [] }
     let coverage = BackupCoverage(view, on: node)
     return view.backupDestinations.sorted(on: \.id).compactMap { destination in
       let items = coverage.covered(by: destination).map(\.item)

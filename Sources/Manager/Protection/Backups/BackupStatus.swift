@@ -75,9 +75,10 @@ package struct BackupStatus {
       entry.reason = record.error
       entry.since = record.meta.updatedAt
     } else if let deadline, deadline < now {
+      let node = entry.item?.volume.nodeID
       entry.state = .overdue
       entry.reason =
-        entry.item?.volume.nodeID.flatMap(view.obstacleToBackups)
+        node.flatMap(view.obstacleToBackups) ?? node.flatMap(view.node)?.outdatedReason
         ?? (record.isRunning ? "it is still running" : "it has not run; try 'warren backup run'")
       entry.since = deadline
     } else if record.isRunning {
@@ -127,7 +128,6 @@ extension BackupStatus.Entry {
 extension StoreView {
   func obstacleToBackups(on id: NodeID) -> String? {
     guard let node = node(id) else { return "node \(id) was removed; restore or delete its volumes" }
-    if node.description.featureLevel < .safeguards { return "node \(id) is too old for backups; upgrade Warren there" }
     return node.state == .down ? "node \(id) is down; bring it back, or restore its volumes elsewhere" : nil
   }
 }

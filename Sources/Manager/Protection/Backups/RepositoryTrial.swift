@@ -26,7 +26,6 @@ package struct RepositoryTrial: Sendable {
       if access.caCertificates.isEmpty { access.caCertificates = old.caCertificates }
     }
     try access.validate()
-    if !access.caCertificates.isEmpty { try context.store.view.require(.verification) }
     if destination.sealedCredentials.isEmpty { try Self.requireOutsideData(destination, in: context.store.view) }
     do {
       let password = try await Restic.prepare(access, creating: destination.sealedCredentials.isEmpty)
@@ -61,6 +60,10 @@ package struct RepositoryTrial: Sendable {
     for node in context.store.view.nodes.sorted(on: \.id) where node.id != context.node {
       guard node.isWorker else {
         notes.append("not tried: manager \(node.id) runs no worker; it needs restic and the repository when it leads")
+        continue
+      }
+      if let reason = node.outdatedReason {
+        notes.append("not tried: \(reason)")
         continue
       }
       do { reached[node.id] = try context.operations(on: node.id) } catch { notes.append("not tried: \(error)") }

@@ -64,7 +64,7 @@ package struct DrillCopy: Sendable {
     for service in plan.services where service.isServer {
       watch.servers[service.id] = ports[service.original.spec.name] ?? []
     }
-    let nodes = Set(plan.services.map(\.node)).filter { store.view.featureLevel(of: $0) >= .operability }
+    let nodes = Set(plan.services.map(\.node))
     return try await withCancellation(when: { try await fullDisk(on: nodes) }) { [watch] in
       let starting = Stopwatch(context.clock)
       try await context.update { transaction in
@@ -113,7 +113,6 @@ package struct DrillCopy: Sendable {
     let full = try await withThrowingTaskGroup(of: NodeID.self) { group in
       for node in nodes { group.addTask { try await awaitFullDisk(on: node) } }
       defer { group.cancelAll() }
-      while nodes.isEmpty { try await context.clock.sleep(for: VerdictLoop.stallLimit) }
       return try await group.next()
     }
     return WarrenError(
@@ -124,7 +123,7 @@ package struct DrillCopy: Sendable {
   private func awaitFullDisk(on node: NodeID) async throws -> NodeID {
     let stack = Drill.stack(of: id)
     // Retry forever. If the node stays unreachable, `DeployVerdict` reports that.
-    while (try? await context.operations(on: node, needing: .operability).guardReserve(from: stack)) == nil {
+    while (try? await context.operations(on: node).guardReserve(from: stack)) == nil {
       try await context.clock.sleep(for: .seconds(1))
     }
     return node
@@ -134,7 +133,7 @@ package struct DrillCopy: Sendable {
 
   /// Throws if the node lacks memory, assuming that each copy needs as much as its original uses now.
   private func requireMemory(for services: [DrillPlan.Service], on node: NodeID) async throws {
-    let usage = try await context.operations(on: node, needing: .verification).usage()
+    let usage = try await context.operations(on: node).usage()
     guard let machine = usage.first(where: { $0.owner == nil }) else { return }
     let needed = services.reduce(Int64(0)) { sum, service in
       let used = usage.filter { $0.owner?.service == service.original.spec.name }.map(\.memoryBytes).max() ?? 0
@@ -202,7 +201,7 @@ package struct DrillCopy: Sendable {
     guard let task = task(of: service), task.status.state == .running else {
       return ContainerFailure(of: name, "\(subject) found it not running")
     }
-    let node = try context.operations(on: service.node, needing: .verification)
+    let node = try context.operations(on: service.node)
     do {
       return try await withDeadline(Self.verifyTimeout, clock: context.clock) {
         let (input, writer) = AsyncStream<ExecInput>.makeStream()

@@ -127,6 +127,12 @@ struct DrillPlan: Sendable {
     try add(originals, resolver)
   }
 
+  /// Throws if a service's copy would have to run on an outdated node.
+  func requireCurrentNodes() throws(WarrenError) {
+    guard let obstacle = OutdatedNodes.obstacle(toUsing: services.map(\.node), in: view) else { return }
+    throw WarrenError(.failedPrecondition, "the copy of the stack cannot start; \(obstacle)")
+  }
+
   /// Returns a finding for each backup that the drill did not test, because no service in `checked` used it.
   /// - Parameter checked: the services that have passed a check.
   func untested(after checked: [Service]) -> [Finding] {
@@ -209,7 +215,8 @@ struct DrillPlan: Sendable {
     let running = view.wantedTasks(of: service).sorted(on: \.slot).compactMap(\.nodeID)
     let homes = data.filter(\.isWritten).compactMap(\.record.nodeID)
     // The Compose file being rehearsed may mount data that is on a different node than the service's current tasks.
-    let current = running.first { view.isReady($0) && (!isRehearsal || homes.isEmpty || homes.contains($0)) }
+    let usable = running.filter { view.isReady($0) && (!isRehearsal || homes.isEmpty || homes.contains($0)) }
+    let current = usable.first { view.node($0)?.isOutdated == false } ?? usable.first
     let node =
       copy(of: service.spec.task.networkOf)?.node ?? current ?? homes.first ?? firstNode(of: service, data: data)
     return view.isReady(node) ? node : nil

@@ -26,6 +26,7 @@ package struct DrillRunner: Sendable {
     let listing = try await sources.list(for: request, in: store.view)
     let destination = try store.view.findBackupDestination(drill.destination)
     let plan = try DrillPlan(of: stack, as: Drill.stack(of: id), from: destination, listing, in: store.view)
+    try plan.requireCurrentNodes()
     try await copy.requireMemory(for: plan)
     var result = drill
     let restoring = Stopwatch(context.clock)

@@ -18,7 +18,6 @@ package enum Drills {
     stack: String, destination: String, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> [OperationID] {
     let view = transaction.view
-    try view.require(.verification)
     let destinations = try view.findBackupDestinations(destination)
     let coverage = BackupCoverage(view)
     let named = stack.isEmpty ? nil : [try view.findStack(stack).name]
@@ -85,7 +84,7 @@ package enum Drills {
     let running = view.operations.filter(\.mayHaveDrillCopy).map { Drill.stack(of: $0.id) }
     for stack in copies(in: view).subtracting(running) {
       let nodes = view.volumes.filter { Drill.stack(labelled: $0.labels) == stack }.compactMap(\.nodeID)
-      guard nodes.allSatisfy(view.isReady) else { continue }
+      guard nodes.allSatisfy(view.isReady), OutdatedNodes.obstacle(toUsing: nodes, in: view) == nil else { continue }
       _ = try StackOperations.startDeletion(of: stack, volumes: .delete, in: &transaction)
     }
   }

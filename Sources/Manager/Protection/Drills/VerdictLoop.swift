@@ -78,16 +78,13 @@ extension OperationContext {
   /// The ports on which the task listens, or nil if its node cannot tell.
   func listeningPorts(of task: ClusterTask) async -> Set<UInt16>? {
     guard let node = task.nodeID else { return nil }
-    return try? await operations(on: node, needing: .operability).listeningPorts(of: task.id)
+    return try? await operations(on: node).listeningPorts(of: task.id)
   }
 
-  /// Returns the ports on which all tasks of a running service listen. Empty if any node is too old to report ports,
-  /// because the service's next task may be placed on that node.
+  /// Returns the ports on which all tasks of a running service listen.
   func listeningPorts(of service: ClusterService) async -> Set<UInt16> {
     let view = store.view
-    guard view.isServing(service), view.nodes.allSatisfy({ $0.description.featureLevel >= .operability }) else {
-      return []
-    }
+    guard view.isServing(service) else { return [] }
     var common: Set<UInt16>?
     for task in view.wantedTasks(of: service) {
       let ports = await listeningPorts(of: task) ?? []

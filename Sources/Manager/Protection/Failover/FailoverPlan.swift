@@ -55,6 +55,9 @@ package struct FailoverPlan: Sendable {
       return "its data has been replaced, and the standby has no copy of that"
     }
     guard view.isReady(target) else { return "node \(target), which has its standby, is down" }
+    // A switchover stops the primary's tasks, which could not start there again if it then failed.
+    let hosts = view.hasPrimary(group) ? [target, group.primary] : [target]
+    if let obstacle = OutdatedNodes.obstacle(toUsing: hosts, in: view) { return obstacle }
     if view.node(group.primary)?.isExpectedBack == true { return "node \(group.primary) is given a moment to return" }
     let placement = StandbyPlacement(volumes, in: view)
     if view.hasPrimary(group) { return placement.obstacleToServing(on: target) }

@@ -166,6 +166,7 @@ struct FailoverSwitch {
     record.nodeID = old.nodeID
     record.dataID = old.dataID
     record.path = old.path
+    record.keys = old.isPath ? [:] : nil
     record.hasData = true
     record.usedAt = old.usedAt
     record.superseded = ClusterVolume.Superseded(volume: old.name, at: now, dataTime: dataTime)

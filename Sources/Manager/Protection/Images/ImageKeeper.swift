@@ -184,7 +184,6 @@ package actor ImageKeeper {
   }
 
   private func noteSpareNodes(_ spares: SpareImages) async {
-    guard spares.view.supports(.survival) else { return }
     let stock = self.stock
     for need in spares.needs {
       let node = need.spareImageNode(among: spares.holders(of: need, in: stock), in: spares.view)

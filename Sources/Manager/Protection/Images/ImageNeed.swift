@@ -71,7 +71,7 @@ package struct ImageNeed: Sendable {
     guard isSettled, runners.count < 2, record != nil || isPulled && mayPull else { return [] }
     let able = holders.compactMap(view.node).filter(couldRun).map(\.id)
     let covered = runners.union(standbyNodes).union(able).filter { view.isReady($0) }
-    guard covered.count < 2, view.supports(.survival) else { return [] }
+    guard covered.count < 2 else { return [] }
     // A node passes an image on only for its own platform.
     let platforms = Set((record?.nodes ?? holders).compactMap(view.node).map(\.description.architecture))
     let nodes = view.nodes.filter { node in
@@ -97,12 +97,12 @@ package struct ImageNeed: Sendable {
 
   private func couldRun(_ node: ClusterNode) -> Bool {
     let task = service.spec.task
-    return node.isWorker && !node.leaving && node.availability == .active && task.placement.allows(node.id, node)
-      && node.hasHardware(for: task.container)
+    return node.isWorker && !node.leaving && node.availability == .active && !node.isOutdated
+      && task.placement.allows(node.id, node) && node.hasHardware(for: task.container)
   }
 
   private static func takesSpares(_ node: ClusterNode) -> Bool {
     node.state == .ready && node.runtimeProblem.isEmpty && !node.isShortOfSpace
-      && node.description.featureLevel >= .survival && node.labels[optOutLabel]?.lowercased() != "false"
+      && node.labels[optOutLabel]?.lowercased() != "false"
   }
 }

@@ -18,6 +18,7 @@ package struct SpareImages: Sendable {
     if !view.standbyGroups.isEmpty {
       let graph = DataGraph(view)
       for group in view.standbyGroups where group.move == nil {
+        if group.standbyNode.flatMap(view.node)?.isOutdated == true { continue }
         for service in StandbyPlacement(view.volumes(of: group), graph: graph, in: view).services {
           groups[service.id, default: []].append(group)
         }

@@ -131,11 +131,6 @@ package struct BackupRestorer {
     guard let destination = listing.destinations[snapshot.id] else {
       throw WarrenError(.internalError, "snapshot \(snapshot.id) has no destination; try again")
     }
-    // A damaged snapshot needs a newer node. Older ones need placeholders for the lost data in the repository itself.
-    let level: FeatureLevel = snapshot.isDamaged ? .operability : .resilience
-    if request.isPartial, store.view.featureLevel(of: item.node) < level {
-      throw WarrenError(.failedPrecondition, "node \(item.node) is too old for --partial; upgrade Warren there")
-    }
     var fetch = SnapshotFetch(.backup(snapshot, try sources.access(destination)), into: volume)
     // Lost data is restored without confirmation, so it must not overwrite newer files on a disk that survived.
     fetch.requiresEmptyPath = request.scope == .lost

@@ -24,7 +24,7 @@ package struct CheckpointCopies: Sendable {
     var lost: Set<UInt64> = []
     for node in Set(checkpoints.flatMap(\.checkpoint.copies).map(\.node)) {
       let trash = try? await withDeadline(.seconds(3), clock: context.clock) {
-        try await context.operations(on: node, needing: .operability).listTrash(withSizes: false)
+        try await context.operations(on: node).listTrash(withSizes: false)
       }
       guard let ids = trash?.map(\.dataID) ?? (context.store.view.node(node) == nil ? [] : nil) else { continue }
       for (deploy, checkpoint) in checkpoints

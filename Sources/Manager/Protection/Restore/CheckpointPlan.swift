@@ -30,7 +30,7 @@ struct CheckpointPlan {
       if !isKnown(record) { return "the stack has not written to it before" }
       if let reason = leftOut[record.id] { return reason }
       if record.kind == .mount, record.hostPath == nil { return "it is a mount of type \(record.options.type)" }
-      return view.isReady(record.nodeID) ? nil : "its node is not up"
+      return view.isReady(record.nodeID) ? record.nodeID.flatMap(view.node)?.outdatedReason : "its node is not up"
     }
     let copied = written.filter { obstacle($0) == nil }
     for record in written {

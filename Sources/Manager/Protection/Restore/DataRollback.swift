@@ -26,6 +26,8 @@ package struct DataRollback: Sendable {
   /// - Throws: unless all data that is to return can be restored.
   package func plan() async throws -> RestorePlan {
     let view = store.view
+    let tasks = view.services(ofStack: stack).flatMap(view.wantedTasks)
+    if let obstacle = OutdatedNodes.obstacle(toStopping: tasks, in: view) { throw refusal(obstacle) }
     let deploy = try deploy(in: view)
     guard let checkpoint = view.checkpoint(ofDeploy: request.to, ofStack: stack) else {
       throw refusal("no copy of its data is kept; see: warren stack history \(stack)")
@@ -43,7 +45,7 @@ package struct DataRollback: Sendable {
         staying.append("\(record.pathOrName) stays as it is, because \(reason)")
         continue
       }
-      let trash = try await context.operations(on: copy.node, needing: .operability).listTrash(withSizes: false)
+      let trash = try await context.operations(on: copy.node).listTrash(withSizes: false)
       guard trash.contains(where: { $0.dataID == copy.dataID }) else {
         throw refusal(
           "the trash of node \(copy.node) no longer has the copy of \(copy.volume); see: warren backup snapshots")
@@ -56,8 +58,10 @@ package struct DataRollback: Sendable {
       staying + checkpoint.uncovered.map { "\($0) has no copy, and stays as it is" }
       + choice.libraries(within: items.map(\.record)) + sharers(of: items, in: view) + deploy.remarks.map(\.text)
       + deploy.undeclaredServices(in: view).map { "service \($0.spec.name) is deleted; deploy \(request.to) lacks it" }
-    return RestorePlan(
+    let plan = RestorePlan(
       items: items, warnings: warnings.map { Finding(.dataLeftBehind, ObjectName(.volume, ""), text: $0) })
+    try plan.requireCurrentNodes(in: view)
+    return plan
   }
 
   /// Stops all of the stack's services, even those without data of their own, because their new image could migrate the

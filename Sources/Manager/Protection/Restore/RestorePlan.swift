@@ -128,6 +128,7 @@ package struct RestorePlan: Sendable {
       let home = records.first?.nodeID ?? snapshot.node
       let node = try placement.node(for: [record], from: home, confirmed: request.choices[snapshot.id])
       items = [Item(record: record, source: .backup(snapshot), node: node)]
+      try requireCurrentNodes(in: view)
       return
     }
     let usable = records.filter { Self.obstacle(to: $0, chosen[$0.id]) == nil }
@@ -155,6 +156,15 @@ package struct RestorePlan: Sendable {
     }
     items.sort { $0.record.backupName < $1.record.backupName }
     warnings += items.flatMap { doubts(about: $0, choice, graph, in: view) }
+    try requireCurrentNodes(in: view)
+  }
+
+  /// Throws if the restore would write to an outdated node, or stop a task there.
+  func requireCurrentNodes(in view: StoreView) throws(WarrenError) {
+    let obstacle =
+      OutdatedNodes.obstacle(toUsing: items.map(\.node), in: view)
+      ?? OutdatedNodes.obstacle(toStopping: RestoreSteps.tasks(affectedBy: self, in: view), in: view)
+    if let obstacle { throw WarrenError(.failedPrecondition, "nothing was restored; \(obstacle)") }
   }
 
   package var choices: [String: NodeID] { items.reduce(into: [:]) { $0[$1.source.id] = $1.node } }

@@ -48,7 +48,7 @@ package struct StandbyLoops: Sendable {
   private func poll() async -> Set<NodeID> {
     let asked = Set(groups.flatMap { [$0.primary, $0.standbyNode, $0.formerStandby] }.compactMap(\.self))
     return await withTaskGroup(of: [NodeID].self) { group in
-      for node in asked where store.view.featureLevel(of: node) >= .availability {
+      for node in asked {
         group.addTask {
           let stopwatch = Stopwatch(clock)
           let statuses = try? await withDeadline(.seconds(3), clock: clock) {

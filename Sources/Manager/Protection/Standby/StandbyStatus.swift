@@ -50,9 +50,8 @@ package struct StandbyStatus {
   private func obstacleToWAL(in view: StoreView) -> String? {
     guard group.policy.streamsWAL, state == .ok, let report else { return nil }
     let nodes = [group.primary, group.standbyNode].compactMap(\.self)
-    if let older = nodes.first(where: { view.featureLevel(of: $0) < .survival }) {
-      return "node \(older) has a version of Warren without it; upgrade that node"
-    }
+    // An outdated node streams no log, and reports no problem with it.
+    if let obstacle = OutdatedNodes.obstacle(toUsing: nodes, in: view) { return obstacle }
     return report.walProblem.isEmpty ? nil : report.walProblem
   }
 
@@ -107,6 +106,7 @@ package struct StandbyStatus {
     guard let node = group.standbyNode.flatMap(view.node), node.state == .ready, node.id != placement.primary else {
       return nil
     }
+    if let reason = node.outdatedReason { return reason }
     if report?.isStandbyUnwritable == true { return "the disk of node \(node.id) takes no writes" }
     if let obstacle = placement.obstacle(on: node.id) ?? placement.hardwareObstacle(on: node.id) { return obstacle }
     // The exact answer scans all tasks, so it is only sought if the node is short today, or has several groups.

@@ -19,7 +19,7 @@ package struct StandbyVerifier: Sendable {
     if group.promotion != nil { throw refusal("it is failing over; try again afterwards") }
     for node in [group.primary, standby] {
       guard view.isReady(node) else { throw refusal("node \(node) is down; bring it back") }
-      guard view.featureLevel(of: node) >= .verification else { throw refusal("upgrade Warren on node \(node)") }
+      if let reason = view.node(node)?.outdatedReason { throw refusal(reason) }
     }
     self.group = group
     self.nodes = nodes

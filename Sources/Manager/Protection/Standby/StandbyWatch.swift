@@ -45,7 +45,7 @@ struct StandbyWatch {
     _ primary: ClusterNode, of group: StandbyGroup, _ report: ReplicaReport, in view: StoreView
   ) -> Bool {
     let stalled = Set(primary.stalledDisks.flatMap(\.services))
-    guard !stalled.isEmpty, let standby = group.standbyNode, view.featureLevel(of: standby) >= .survival,
+    guard !stalled.isEmpty, group.standbyNode != nil,
       report.hasAnswered ? !report.isStandbyUnwritable : group.fault?.kind == .disk
     else { return false }
     return StandbyPlacement(view.volumes(of: group), in: view).services.contains { stalled.contains($0.spec.name) }

@@ -91,9 +91,8 @@ package struct ImageChecker: Sendable {
   /// Chooses the nodes that query the registry. Among the nodes that run the services, takes one per architecture. If
   /// there is none, takes one node that is allowed to run them.
   private static func nodes(asking services: [ClusterService], in view: StoreView) -> [NodeID] {
-    let ready = view.nodes.filter { view.isReady($0.id) }.sorted {
-      ($1.description.featureLevel, $0.id) < ($0.description.featureLevel, $1.id)
-    }
+    let up = view.nodes.filter { view.isReady($0.id) }.sorted(on: \.id)
+    let ready = up.filter { !$0.isOutdated } + up.filter(\.isOutdated)
     let running = Set(services.flatMap(view.wantedTasks).compactMap(\.nodeID))
     let own = ready.filter { running.contains($0.id) }.distinct(by: \.description.architecture).map(\.id)
     let allowed = ready.map(\.id).filter { node in services.contains { $0.spec.allows(node, in: view) } }
@@ -104,7 +103,7 @@ package struct ImageChecker: Sendable {
     let login = try context.sealer.login(for: query.reference, in: context.store.view)
     return try await withDeadline(timeout, clock: context.clock) {
       while context.isReconnecting(node) { try await context.pause() }
-      return try await context.operations(on: node, needing: .resilience).lookUpTag(query, login: login)
+      return try await context.operations(on: node).lookUpTag(query, login: login)
     }
   }
 }

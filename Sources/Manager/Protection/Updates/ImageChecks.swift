@@ -44,14 +44,16 @@ package enum ImageChecks {
     if service.imageDigest != nil || container.image.contains("@") { return nil }
     let running = view.wantedTasks(of: service).first { $0.revision == service.revision && $0.status.state == .running }
     guard let node = running?.nodeID else { return "no task has pulled it yet" }
-    if record != nil || view.featureLevel(of: node) < .operability { return loadedNote }
+    if record != nil { return loadedNote }
+    // An outdated node may not report the digest of a loaded image.
+    if let reason = view.node(node)?.outdatedReason { return reason }
     // The task runs a loaded image whose tag was moved to another image by a pull under an earlier Warren release.
     return "its image is gone; run: warren service update \(service.spec.name) --force"
   }
 
   /// Returns the record of the service's loaded image, if it is still unknown whether the image came from a registry.
   static func unconfirmedRecord(of service: ClusterService, in view: StoreView) -> ImageRecord? {
-    guard let record = view.imageRecord(of: service), record.origin == .unknown, view.supports(.operability),
+    guard let record = view.imageRecord(of: service), record.origin == .unknown,
       record.digests.contains(service.imageDigest ?? ""), !record.name.hasPrefix("localhost/"),
       service.spec.task.container.options.pullPolicy != .never
     else { return nil }

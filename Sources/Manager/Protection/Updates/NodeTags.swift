@@ -64,7 +64,7 @@ package struct NodeTags: Sendable {
   {
     try await withDeadline(Self.timeout, clock: context.clock) {
       while context.isReconnecting(node) { try await context.pause() }
-      try await body(try context.operations(on: node, needing: .resilience))
+      try await body(try context.operations(on: node))
     }
   }
 }

@@ -70,12 +70,12 @@ struct Rehearsal {
       clone.isOverlay = volume.isOverlay
       return clone
     }
-    try await context.clone(clones, needing: .resilience, for: id)
+    try await context.clone(clones, for: id)
   }
 
   private func changeFiles(in volume: DrillVolumes.Volume) async throws {
     guard let nodeID = volume.record.nodeID else { return }
-    let node = try context.operations(on: nodeID, needing: .resilience)
+    let node = try context.operations(on: nodeID)
     let dataID = volume.record.dataID
     // A sync keeps the files that it replaces. Here they are only copies.
     let displaced = VolumeCopy(dataID: VolumeID.random().rawValue, name: "\(volume.record.name)-replaced")
@@ -107,7 +107,7 @@ extension OperationContext {
   /// Copies live data on its nodes. The copies are deleted when the operation ends, unless the operation has cleared
   /// its `copies` list.
   @discardableResult
-  func clone(_ clones: [DataClone], needing level: FeatureLevel, for id: OperationID) async throws -> [DataLocation] {
+  func clone(_ clones: [DataClone], for id: OperationID) async throws -> [DataLocation] {
     let locations = clones.compactMap { clone in
       clone.source.nodeID.map { DataLocation(node: $0, dataID: clone.target.dataID, volume: clone.source.name) }
     }
@@ -116,7 +116,7 @@ extension OperationContext {
     let yielding = CheckpointCopies(ofStack: try store.view.findOperation(id.rawValue).subject, self).yielding
     for case (let node?, let clones) in Dictionary(grouping: clones, by: \.source.nodeID) {
       activity.report(CopyProgress("copying the data on node \(node)"), of: id)
-      try await operations(on: node, needing: level).cloneData(clones, maxFreeze: maxFreeze, yielding: yielding)
+      try await operations(on: node).cloneData(clones, maxFreeze: maxFreeze, yielding: yielding)
     }
     return locations
   }

@@ -13,7 +13,6 @@ package enum StackUpdates {
     _ update: StackUpdate, ofStack stack: String, as id: OperationID, in transaction: inout StoreTransaction
   ) throws {
     let view = transaction.view
-    try view.require(.resilience)
     if let other = view.unfinishedOperation(.updateStack, of: stack) { throw other.busyError }
     if let restore = view.unfinishedOperation(.restoreBackup, of: RestoreRequest(.stack, name: stack).subject) {
       throw restore.busyError
@@ -21,7 +20,6 @@ package enum StackUpdates {
     var update = update
     update.caller = transaction.caller
     if !update.uncopied.isEmpty, update.stage == .preparing {
-      try view.require(.independence)
       let mounted = view.services(ofStack: stack).flatMap(MountResolver(view).data).map(\.record)
       try UncopiedData.require(update.uncopied, among: mounted, ofStack: stack)
     }
@@ -44,6 +42,21 @@ package enum StackUpdates {
           && (task.keepsFailing || task.status.state == .failed || task.status.health?.state == .unhealthy)
       }
     return service.isRolling && !hasFailed ? "a rollout of it is not finished" : nil
+  }
+
+  /// Throws if a changed service has a task or its data on an outdated node. Its rollout would wait until the update
+  /// timed out and blamed the image. The other services wait too, because they may belong to the same release.
+  static func requireCurrentNodes(for changes: [StackUpdate.Change], in view: StoreView) throws(WarrenError) {
+    let resolver = MountResolver(view)
+    for service in changes.map(\.service).compactMap(view.service(named:)) {
+      let homes = resolver.data(of: service).filter { $0.isWritten && $0.record.shared == nil }.map(\.record.nodeID)
+      let obstacle =
+        OutdatedNodes.obstacle(toStopping: view.wantedTasks(of: service), in: view)
+        ?? OutdatedNodes.obstacle(toUsing: homes.filter(view.isReady).compactMap(\.self), in: view)
+      guard let obstacle else { continue }
+      throw WarrenError(
+        .failedPrecondition, "\(service.spec.name) cannot be updated; the stack is unchanged; \(obstacle)")
+    }
   }
 
   private static func serving(ofStack stack: String, in view: StoreView) -> [String] {
@@ -81,6 +94,7 @@ package enum StackUpdates {
         service.spec.task.container.image == change.image, service.imageDigest == change.oldDigest
       else { throw changedMeanwhile(operation.subject) }
     }
+    try requireCurrentNodes(for: update.changes, in: transaction.view)
     transaction.caller = update.caller
     let digests = update.changes.indexed(by: \.service).mapValues(\.newDigest)
     try ImageDeploy.apply(digests, toStack: operation.subject, now: now, in: &transaction)
@@ -96,7 +110,6 @@ package enum StackUpdates {
   /// Extends each rollout's timeout to that of the update. Otherwise a service's own health checks could fail the
   /// rollout before the update's timeout has passed.
   private static func extendRollouts(of update: StackUpdate, in transaction: inout StoreTransaction) throws {
-    guard transaction.view.supports(.operability) else { return }
     for var service in update.changes.map(\.service).compactMap(transaction.view.service(named:)) {
       service.rollout?.patience = update.patience
       try transaction.put(service)

@@ -51,8 +51,9 @@ struct UpdatePreparation: Sendable {
   private func rehearseFile(changing basis: StoreView, to planned: StoreView) async throws {
     try await beginAttempt()
     var view = planned
-    let changed = StackUpdates.changes(ofStack: stack, from: basis, to: view).map(\.service)
-    let unresolved = changed.compactMap(view.service(named:)).filter {
+    let changed = StackUpdates.changes(ofStack: stack, from: basis, to: view)
+    do { try StackUpdates.requireCurrentNodes(for: changed, in: basis) } catch { throw try await noteOutage(error) }
+    let unresolved = changed.map(\.service).compactMap(view.service(named:)).filter {
       $0.imageDigest == nil && planned.imageRecord(of: $0) == nil && $0.spec.task.container.options.pullPolicy != .never
     }
     for (image, services) in Dictionary(grouping: unresolved, by: \.spec.task.container.image) {
@@ -171,6 +172,7 @@ struct UpdatePreparation: Sendable {
     let plan = try DrillPlan(
       rehearsing: stack, as: Drill.stack(of: id), without: unfit, uncopied: update.uncopied,
       files: update.source == .file ? .deployed(mountChanges) : .live, in: try planned())
+    try await orSuggestingNoRehearsal { try plan.requireCurrentNodes() }
     guard let blocked = update.changes.first(where: { plan.leftOut[$0.service] != nil }) else { return plan }
     let reason = "\(blocked.service) cannot be rehearsed, because \(plan.leftOut[blocked.service] ?? "")"
     if plan.awaitsNode.contains(blocked.service), update.source == .file {
@@ -226,7 +228,7 @@ struct UpdatePreparation: Sendable {
     let step = "pulling \(reference.prefix { $0 != "@" }) on node \(node)"
     let login = try context.sealer.login(for: reference, in: store.view)
     do {
-      let operations = try context.operations(on: node, needing: .resilience)
+      let operations = try context.operations(on: node)
       for try await progress in try await operations.pullImage(reference, login: login) {
         context.activity.report(CopyProgress(step, done: progress.doneBytes, of: progress.totalBytes), of: id)
       }
@@ -264,7 +266,7 @@ struct UpdatePreparation: Sendable {
 
   /// Records that the error says nothing about the change, and returns it.
   private func noteOutage(_ error: WarrenError) async throws -> WarrenError {
-    if store.view.supports(.independence) { try await context.advance(id) { $0.update?.hadOutage = true } }
+    try await context.advance(id) { $0.update?.hadOutage = true }
     return error
   }
 
@@ -309,21 +311,19 @@ struct UpdatePreparation: Sendable {
     try await context.advance(id) { $0.findings += warnings }
     if plan.records.isEmpty { return nil }
     do {
-      try store.view.require(.operability)
       let time = store.now()
       let clones = plan.clones()
-      let copies = try await context.clone(clones, needing: .operability, for: id)
+      let copies = try await context.clone(clones, for: id)
       for (clone, copy) in zip(clones, copies) {
         var trashed = clone.target
         trashed.deletedAt = time
-        try await context.operations(on: copy.node, needing: .operability).trashVolume(trashed)
+        try await context.operations(on: copy.node).trashVolume(trashed)
       }
       return DataCheckpoint(at: time, copies: copies, uncovered: plan.uncovered.map(\.record.backupName))
     } catch let error as WarrenError where error.code != .unavailable {
       let reason = "no copy of the data was kept for a rollback, because \(error.message)"
-      let isUpgraded = store.view.nodes.allSatisfy { $0.description.featureLevel >= .operability }
       let advice = UncopiedData.advice(after: error, in: try update, ofStack: stack, in: store.view)
-      if try update.rehearses, isUpgraded { throw try await noteOutage(Self.refusal(reason, try advice ?? skipAdvice)) }
+      if try update.rehearses { throw try await noteOutage(Self.refusal(reason, try advice ?? skipAdvice)) }
       try await context.update { transaction in
         try Operations.abandonAttempt(of: id, in: &transaction)
         try transaction.advance(id) {

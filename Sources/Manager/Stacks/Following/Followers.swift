@@ -15,7 +15,6 @@ package enum Followers {
   package static func apply(
     _ request: Warren_V1_FollowCheckoutRequest, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
-    try transaction.view.require(.independence)
     guard let change = request.change, request.checkout.hasPrefix("/"), request.checkout.utf8.count <= mostTextBytes
     else {
       throw WarrenError.invalid(
@@ -33,7 +32,6 @@ package enum Followers {
           "--wrap is too long", "there may be \(mostWrappers) commands of \(mostTextBytes) bytes",
           "put it into a script")
       }
-      if !request.stackWrappers.isEmpty { try transaction.view.require(.survival) }
       new?.stackWrappers = request.stackWrappers
       new?.interval = Duration(wire: interval)
       new?.rehearses = request.rehearse
@@ -67,7 +65,7 @@ package enum Followers {
       throw WarrenError.invalid("the result of stack \(stack.name) is too large", "it cannot be stored", "send less")
     }
     if result.hasBaseline {
-      guard source.digests.isEmpty, transaction.view.supports(.survival) else { return }
+      guard source.digests.isEmpty else { return }
       source.takeReadings(from: result.baseline)
     } else if result.hasFailure {
       var failure = FollowFailure(wire: result.failure)
@@ -75,7 +73,7 @@ package enum Followers {
       failure.reason = failure.reason.clipped(toBytes: mostTextBytes)
       let isSameIncident = source.failure?.kind == failure.kind && !failure.isFinal
       failure.since = isSameIncident ? source.failure?.since ?? now : now
-      failure.triedAt = failure.kind == .outage && transaction.view.supports(.survival) ? now : nil
+      failure.triedAt = failure.kind == .outage ? now : nil
       if source.mayRunOtherCommit { failure.isBeforeDeploy = false }
       source.failure = failure
       // After any other failure, the outcome of an earlier deploy is still unknown.

@@ -108,7 +108,7 @@ package enum StackSources {
   static func record(
     _ intent: Warren_V1_DeployIntent, ofStack name: String, on node: NodeID?, in transaction: inout StoreTransaction
   ) throws {
-    guard transaction.view.supports(.independence), let old = transaction.view.stack(name) else { return }
+    guard let old = transaction.view.stack(name) else { return }
     var stack = old
     if intent.follows {
       stack.source?.inputs = intent.source.inputs
@@ -127,9 +127,7 @@ package enum StackSources {
     if let size = try stack.source.map({ (try $0.wire.serializedBytes() as [UInt8]).count }), size > mostBytes {
       stack.source = nil
     }
-    if !transaction.view.supports(.survival) {
-      stack.source?.takeReadings(from: .init())
-    } else if !intent.follows, node != nil, let earlier = old.source {
+    if !intent.follows, node != nil, let earlier = old.source {
       noteDeparture(from: earlier, isFollowed: follower(of: old, in: transaction.view) != nil, of: &stack)
     }
     if stack != old { try transaction.put(stack) }
@@ -148,7 +146,7 @@ package enum StackSources {
 }
 
 extension StackSource {
-  /// Takes what a client has found while it read the stack's files, as far as that needs `FeatureLevel.survival`.
+  /// Takes what a client has found while it read the stack's files.
   mutating func takeReadings(from wire: Warren_V1_StackSource) {
     buildInputs = wire.buildInputs
     missingVariables = wire.missingVariables

@@ -32,7 +32,7 @@ enum ControlOrder {
     view.tasksAndRuns(ofService: service.id).filter { $0.run == nil || !$0.isOneOff && !$0.isMeantToRun }
       .filter { $0.isPlaced && !$0.status.follows(service.control) }
       .filter { $0.isMeantToRun || service.control.isStopped }
-      .filter { $0.nodeID.flatMap(view.node).map { $0.description.featureLevel >= .commands } ?? false }
+      .filter { $0.nodeID.flatMap(view.node) != nil }
   }
 
   private static func isChanging(_ service: ClusterService, in view: StoreView) -> Bool {

@@ -25,9 +25,9 @@ package struct PortSurvey: Sendable {
   /// - Throws: `failedPrecondition` naming the ports to open, or the nodes to upgrade or to start.
   package func require(_ probes: [PortProbe], excusesSilence: Bool) async throws(WarrenError) {
     guard !probes.isEmpty, nodes.count > 1 else { return }
-    let outdated = nodes.filter { $0.description.featureLevel < .compose }.map(\.id)
-    guard outdated.isEmpty else {
-      throw Self.refusal(probes, "older versions do not know its second port; upgrade \(Self.list(outdated))")
+    // An outdated node may not know the second port, and would lose its connections.
+    if let reason = nodes.filter({ $0.state == .ready || !excusesSilence }).compactMap(\.outdatedReason).first {
+      throw Self.refusal(probes, reason)
     }
     // First have the probed nodes listen on the mesh's fallback port, because otherwise nothing would answer there.
     let listeners = await answers { node in probes.filter { $0.node == node.id && $0.port.use == .mesh } }

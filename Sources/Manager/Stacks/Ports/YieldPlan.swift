@@ -12,11 +12,10 @@ package struct YieldPlan: Sendable {
     for spec in specs where view.publishesOwnPort(spec) {
       let old = view.service(named: spec.name)
       let added = Array(Set(spec.task.ports).subtracting(old?.spec.task.ports ?? []))
-      let isMixed = view.nodes.hasNodeWithoutSecondPorts
       let hosts = Self.likelyNodes(of: ClusterService(id: old?.id ?? "", spec: spec), in: view, now: now)
       for node in view.nodes.sorted(on: \.id) {
         let ports = added.filter { $0.isMesh || hosts.contains(node.id) }
-        for own in node.yieldablePorts(isMixed: isMixed) where own.isWanted(by: ports) { add(own, of: node, for: spec) }
+        for own in node.yieldablePorts where own.isWanted(by: ports) { add(own, of: node, for: spec) }
       }
     }
   }

@@ -41,7 +41,6 @@ package struct RunStart: Sendable {
     as id: TaskID, to transaction: inout StoreTransaction, _ context: Deploy.Context,
     find: (String) throws -> ClusterService
   ) throws -> [Finding] {
-    try transaction.raiseFeatureLevel(to: .commands)
     let template =
       try declared?.decided(in: transaction.view).prepareRun(in: &transaction, context)
       ?? Deploy.RunTemplate(service: try find(request.service))

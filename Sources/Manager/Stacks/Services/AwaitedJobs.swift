@@ -6,7 +6,7 @@ package enum AwaitedJobs {
   /// Makes the service wait for the current revisions of its unfinished jobs. Call this after applying the deploy.
   /// - Parameter isUpdated: whether this deploy created the service's revision. An older revision that has already
   ///   started does not wait.
-  static func bindJobs(of id: ServiceID, isUpdated: Bool, in transaction: inout StoreTransaction) throws {
+  package static func bindJobs(of id: ServiceID, isUpdated: Bool, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     guard let old = view.service(id), isUpdated || old.waitsToStart || old.awaitsJobs else { return }
     var service = old

@@ -19,7 +19,6 @@ package enum ControlRules {
     return covered
   }
 
-  /// - Throws: `failedPrecondition` when a task of the service is on a worker that is too old to obey.
   package static func control(
     _ old: ClusterService, _ action: ServiceControl.Action, grace: Duration?, signal: String = "", now: Timestamp,
     in transaction: inout StoreTransaction
@@ -31,13 +30,6 @@ package enum ControlRules {
     service.request(action, grace: grace, signal: signal)
     if !service.control.isStopped { try PortLoans.requireReturned(to: service, in: transaction.view) }
     for task in transaction.view.wantedTasks(of: service) {
-      let node = task.nodeID.flatMap(transaction.view.node)
-      if let node, node.description.featureLevel < .commands, action != .start {
-        throw WarrenError(
-          .failedPrecondition,
-          "\(task.displayName) is on node \(node.id), whose version cannot \(action) it; nothing was changed; "
-            + "upgrade that node")
-      }
       if action == .restart, task.hasGivenUp, !old.pulledDigest.isEmpty, old.imageDigests[old.revision] == nil {
         throw WarrenError(
           .failedPrecondition,
@@ -98,7 +90,7 @@ package enum ControlRules {
 
   /// Records that a loaded archive has replaced an image, so that the next deploy uses the new image, as after a pull.
   package static func noteLoad(of image: NodeImage, in transaction: inout StoreTransaction) throws {
-    guard transaction.view.supports(.commands), let reference = try? ImageReference(image.reference) else { return }
+    guard let reference = try? ImageReference(image.reference) else { return }
     let loaded = transaction.view.imageRecord(of: image.reference)?.digests ?? [image.digest]
     for var service in transaction.view.services where service.spec.stack != nil {
       guard (try? ImageReference(service.spec.task.container.image)) == reference else { continue }

@@ -38,11 +38,10 @@ package enum Respreading {
   }
 
   private static func returnedNodes(in view: StoreView, now: Timestamp) -> [ClusterNode] {
-    guard view.nodes.count > 1, view.cluster?.rebalancesAutomatically != false, view.supports(.survival) else {
-      return []
-    }
+    guard view.nodes.count > 1, view.cluster?.rebalancesAutomatically != false else { return [] }
     return view.nodes.filter { node in
-      node.isWorker && node.state == .ready && ReturningNodes.steadyAt(node).map { now < $0 + window } == true
+      node.isWorker && node.state == .ready && !node.isOutdated
+        && ReturningNodes.steadyAt(node).map { now < $0 + window } == true
     }
   }
 

@@ -22,7 +22,6 @@ package enum ServiceCreation {
 
   /// Makes a new service's tasks wait for a start, as after `docker create`.
   package static func withholdStart(of service: inout ClusterService, in transaction: inout StoreTransaction) throws {
-    try transaction.raiseFeatureLevel(to: .independence)
     service.control.isStopped = true
     service.appliedControl = service.control
     try transaction.put(service)

@@ -49,6 +49,16 @@ extension Deploy {
     try setStack(from: request)
   }
 
+  /// Refuses the deploys of clients before 0.4.0, which decided for themselves what a file means for the cluster.
+  ///
+  /// In 0.8.0 only `compose restart` sends `changes`. Unlike a deploy, it lists those services as inactive.
+  package static func requireIntent(of request: Warren_V1_ApplyServicesRequest) throws(WarrenError) {
+    if request.hasIntent || request.changes.allSatisfy({ request.inactiveServices.contains($0.spec.name) }) { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "this client is too old to deploy; nothing was changed; upgrade it (a program must send intent, not changes)")
+  }
+
   private static func plainVolumes(of request: Warren_V1_ApplyServicesRequest) -> [String] {
     let changes = request.hasIntent ? request.intent.services : request.changes
     let mounted = volumeNames(of: changes.compactMap { try? ServiceSpec(wire: $0.spec) })
@@ -56,27 +66,19 @@ extension Deploy {
   }
 
   private mutating func setStack(from request: Warren_V1_ApplyServicesRequest) throws(WarrenError) {
-    let prunes = !request.pruneStack.isEmpty
-    guard !request.stack.isEmpty else {
-      // A 0.2.0 client sends no stack name, so take the name from the services' labels.
-      let labels = Set(services.map(\.spec.stack))
-      stack = prunes ? request.pruneStack : labels.count == 1 ? services.first?.spec.stack : nil
-      pruning = prunes ? .services : .nothing
-      isFromOldClient = stack != nil
-      return
+    prunes = !request.pruneStack.isEmpty
+    if prunes, request.pruneStack != request.stack {
+      throw .invalid("stack and prune_stack differ", "a deploy prunes only its own stack", "give both the same name")
     }
+    if request.stack.isEmpty { return }
     if let other = services.first(where: { $0.spec.stack != request.stack }) {
       throw .invalid(
         "service \(other.spec.name) cannot be deployed with stack \(request.stack.quoted)",
         "its label \(ServiceSpec.stackLabel) does not name that stack", "set the label")
     }
-    if prunes, request.pruneStack != request.stack {
-      throw .invalid("stack and prune_stack differ", "a deploy prunes only its own stack", "give both the same name")
-    }
     stack = request.stack
     let explicit = Set(request.explicitVolumeNames)
     resources.derivedVolumeNames = Set(resources.volumes.map(\.name)).subtracting(explicit)
-    pruning = prunes ? .members : .nothing
   }
 }
 

@@ -28,7 +28,7 @@ extension Deploy {
     if target.origin <= current?.origin ?? 0, !DeployHistory.hasFailed(target, of: stack, in: view) {
       rolloutKind = .rollback
     }
-    pruning = .members
+    prunes = true
     services = try target.services.map { spec in
       let old = view.service(named: spec.name)
       if old?.deleting == true { throw Self.refusal(target, "service \(spec.name) is still being deleted; try again") }

@@ -53,19 +53,13 @@ package struct Deploy: Sendable {
     var digest: String?
   }
 
-  enum Pruning {
-    case nothing
-    /// Prunes only services. Used for 0.2.0 clients, which delete the stack's other objects themselves.
-    case services
-    case members
-  }
-
   var services: [Service] = []
   var resources = DeclaredResources()
   /// The names of the files' volumes that are directories of a node, also those outside the deploy's scope.
   var plainVolumes: [String] = []
   package internal(set) var stack: String?
-  var pruning = Pruning.nothing
+  /// Whether the stack's undeclared services, networks, secrets and configs are deleted.
+  var prunes = false
   /// The lower-case names of undeclared services of the stack that must be neither pruned nor reported as orphans.
   var ignoredServices: Set<String> = []
   /// The number of the deploy that a rollback returns to; nil for any other deploy.
@@ -77,8 +71,6 @@ package struct Deploy: Sendable {
   package internal(set) var remarks: [Finding] = []
   /// The node that runs on the client's machine, if any.
   var localNode: NodeID?
-  /// Whether the client is version 0.2.0, and so has resolved its relative paths itself.
-  var isFromOldClient = false
   var intent: DeployIntent?
   /// Whether an administrator has sent the deploy. Only then is its source trusted.
   package var isByAdministrator = false
@@ -116,9 +108,6 @@ package struct Deploy: Sendable {
     let leftInDocker = try checkDocker(in: transaction.view, context)
     var plan = dataPlan(in: transaction.view, context)
     plan.remakesPaths = restores == nil
-    for service in services.compactMap({ transaction.view.service(named: $0.spec.name) }) {
-      if !service.spec.task.container.mounts.isEmpty { try DataAdoption.adoptData(of: service.id, in: &transaction) }
-    }
     var deploy = self
     for (index, service) in services.enumerated() {
       guard let address = resources.hostAddress(for: service, in: transaction.view) else { continue }
@@ -126,7 +115,6 @@ package struct Deploy: Sendable {
     }
     var relative = RelativePaths(plan: plan)
     if services.contains(where: { !$0.relativeMounts.isEmpty }) {
-      try transaction.view.require(.dataRecords)
       try relative.resolve(&deploy.services, in: &transaction)
     }
     deploy.resources.copies = relative.resolved.compactMap { transaction.view.volume($0.record)?.name }
@@ -140,8 +128,7 @@ package struct Deploy: Sendable {
     }
     outcome.findings += relative.findings.distinct(by: \.self) + leftInDocker
     outcome.paths = relative.resolved
-    // A client before 0.8.0, which sends no digests, has no way to give its consent.
-    if let intent = intent?.wire, intent.follows, !intent.mayLeaveData, !intent.source.digests.isEmpty {
+    if let intent = intent?.wire, intent.follows, !intent.mayLeaveData {
       try StackSources.requireSameData(of: outcome.services, in: transaction)
     }
     try intent?.finish(&outcome, in: &transaction, now: context.now)
@@ -163,9 +150,7 @@ package struct Deploy: Sendable {
     to transaction: inout StoreTransaction, _ plan: DataPlan, _ context: Context
   ) throws -> Outcome {
     try IngressRules.checkDeploy(ofStack: stack, specs: specs, in: transaction.view)
-    // Stacks are stored only once all managers support that. Until then, only a label marks a stack's objects.
-    let isStored = transaction.view.supports(.operations)
-    if let stack, isStored {
+    if let stack {
       try StackRecords.prepareDeploy(ofStack: stack, in: &transaction)
       if restores == nil { try StackRecords.reclaim(resources.ownNames, forStack: stack, in: &transaction) }
     }
@@ -194,9 +179,6 @@ package struct Deploy: Sendable {
     for id in outcome.services where restores != nil {
       outcome.findings += plan.sharing(of: [id], in: transaction).filter { !outcome.findings.contains($0) }
     }
-    if isFromOldClient, transaction.view.supports(.dataRecords) {
-      for service in services { try DataAdoption.markRelativePaths(of: service.spec, in: &transaction) }
-    }
     for service in outcome.services.compactMap(transaction.view.service) {
       try StartGate.refuseStartCycle(of: service, in: transaction.view)
       try FixedAddressRules.check(of: service, in: transaction.view)
@@ -204,8 +186,7 @@ package struct Deploy: Sendable {
     outcome.findings += try IngressRules.claimHosts(of: outcome.services, in: &transaction)
     for secret in changedSecrets { outcome.findings += try Self.rollOut(secret, in: &transaction, now: context.now) }
     outcome.findings += try ControlRules.restartDependants(among: outcome.services, since: before, in: &transaction)
-    guard isStored else { return outcome }
-    let pruned = pruning == .nothing ? [] : undeclared
+    let pruned = prunes ? undeclared : []
     if let stack {
       if restores != nil {
         try DeployHistory.restoreImageDigests(of: outcome.services, inStack: stack, before: before, in: &transaction)
@@ -219,7 +200,7 @@ package struct Deploy: Sendable {
       let isUpdated = rolloutKind == .update && before.service(id)?.revision != transaction.view.service(id)?.revision
       try AwaitedJobs.bindJobs(of: id, isUpdated: isUpdated, in: &transaction)
     }
-    if pruning == .members { try prune(after: pruned, in: &transaction, &outcome) }
+    if prunes { try prune(after: pruned, in: &transaction, &outcome) }
     return outcome
   }
 
@@ -242,7 +223,7 @@ package struct Deploy: Sendable {
 
   private func retire(_ service: ClusterService, in transaction: inout StoreTransaction) throws -> Finding {
     let object = ObjectName(.service, service.spec.name)
-    if pruning == .nothing { return Finding(.orphaned, object, text: "the file no longer has \(object)") }
+    if !prunes { return Finding(.orphaned, object, text: "the file no longer has \(object)") }
     var service = service
     service.deleting = true
     // Free the mesh ports now, since a declared service may publish one of them.

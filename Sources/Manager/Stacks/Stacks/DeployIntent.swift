@@ -4,7 +4,7 @@ import ManagerCore
 import OCI
 import WarrenProto
 
-/// Adapts the declared services to the cluster's current state. Clients before 0.4.0 do this on the client side.
+/// Adapts the declared services to the cluster's current state.
 struct DeployIntent: Sendable {
   let wire: Warren_V1_DeployIntent
   let isStack: Bool
@@ -20,7 +20,7 @@ struct DeployIntent: Sendable {
     var changing: [TaskSpec] = []
     for (index, var service) in deploy.services.enumerated() {
       let old = view.service(named: service.spec.name)
-      service.version = old?.meta.version ?? 0
+      if service.version == 0 { service.version = old?.meta.version ?? 0 }
       if old == nil { try Self.requireFreeContainerName(for: service.spec, in: view) }
       if scope.recreated.contains(service.spec.name) { service.recreates = true }
       service.renewsAnonymousVolumes = scope.renewAnonymousVolumes

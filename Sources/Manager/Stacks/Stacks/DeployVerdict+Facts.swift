@@ -11,6 +11,20 @@ extension StoreView {
     standbyGroups.contains { $0.promotion != nil && nodes.contains($0.primary) }
   }
 
+  /// The service's task that keeps an earlier revision until its outdated node is upgraded.
+  func pausedUpdate(of service: ClusterService) -> DeployVerdict.Problem? {
+    let goesOn = !service.isRolling || service.rollout?.state == .running && service.rollout?.isBlueGreen != true
+    guard goesOn, service.isMeantToRun else { return nil }
+    for task in placedTasks(of: service) where task.isMeantToRun && task.revision != service.revision {
+      guard let node = task.nodeID.flatMap(node), node.state == .ready, let reason = node.outdatedReason else {
+        continue
+      }
+      let message = "keeps running as it was; \(reason), and the update goes on"
+      return DeployVerdict.Problem(name: task.displayName, message: message, isOwnWords: true)
+    }
+    return nil
+  }
+
   /// Whether something is under way that may free a port, memory or a volume for a pending task.
   var mayMakeRoom: Bool {
     if cluster?.verifiesData == true || volumes.contains(where: { $0.transfer != nil }) { return true }

@@ -2,8 +2,7 @@ package import ClusterModel
 import ClusterStore
 
 extension DeployVerdict {
-  /// Describes what the caller is waiting for (`DeployWatch` in the API). Clients before 0.4.0 send none, and decide
-  /// the deploy's result themselves.
+  /// Describes what the caller is waiting for (`DeployWatch` in the API). Without one, no rollout is judged.
   package struct Watch {
     package var rollouts: [ServiceID: Rollout] = [:]
     package var jobs: [String] = []

@@ -72,7 +72,8 @@ package struct DeployVerdict {
       let before = (failures: failures.count, waiting: waiting.count)
       let outcome = rolloutOutcome(of: service, awaiting: watch?.rollouts[service.id])
       let offline = noteOfflineSlots(of: service)
-      if let problem = offline.flatMap({ failure(of: $0) }) {
+      let paused = awaitsOnlyReplicas || now < since + Self.placementGrace ? nil : view.pausedUpdate(of: service)
+      if let problem = offline.flatMap({ failure(of: $0) }) ?? paused {
         failures.append(problem)
         offlineFailures += 1
       } else if let (name, nodes) = offline?.waiting {

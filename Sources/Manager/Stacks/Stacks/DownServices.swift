@@ -10,9 +10,7 @@ package enum DownServices {
   package static func remember(_ services: [ClusterService], now: Timestamp, in transaction: inout StoreTransaction)
     throws
   {
-    guard transaction.view.supports(.independence),
-      var stack = services.first?.spec.stack.flatMap(transaction.view.stack)
-    else { return }
+    guard var stack = services.first?.spec.stack.flatMap(transaction.view.stack) else { return }
     try DeployHistory.settleCurrentDeploy(of: &stack, in: &transaction)
     let leaving = services.filter { !$0.deleting && !$0.isDormant }.map { service in
       DownService(

@@ -31,7 +31,6 @@ package struct IngressChange: Sendable {
     if request.clearConstraints_p || !request.constraints.isEmpty { settings.constraints = [] }
     for text in request.constraints { settings.constraints.append(try Constraint(parsing: text).description) }
     if request.clearTrustedProxies_p || !request.trustedProxies.isEmpty {
-      try view.require(.verification)
       settings.trustedProxies = request.trustedProxies
     }
     try settings.validate()
@@ -42,17 +41,12 @@ package struct IngressChange: Sendable {
   /// - Returns: a warning for each host name that will not be served.
   package func apply(to transaction: inout StoreTransaction, _ context: Deploy.Context) throws -> [Finding] {
     let view = transaction.view
-    try view.require(.availability)
     try Self.checkStack(in: view)
     let settings = try settings(in: view)
     let old = view.ingressProxy
     var spec = old?.spec ?? IngressStack().spec
     spec.task.container.image = settings.image
-    if !view.supports(.resilience) {
-      spec.imageUpdates = nil
-    } else if request.hasImage {
-      spec.imageUpdates = spec.imageUpdates ?? ImageUpdatePolicy()
-    }
+    if request.hasImage { spec.imageUpdates = spec.imageUpdates ?? ImageUpdatePolicy() }
     spec.task.placement.constraints = settings.constraints
     // Release 0.4.0 stored trusted loopback addresses, but did not add `loopbackSource` to the proxy's arguments.
     let lacksLoopback = IngressStack.includesLoopback(settings.trustedProxies) && !spec.task.trustsLoopback
@@ -60,7 +54,7 @@ package struct IngressChange: Sendable {
       spec.task.container.args = IngressStack.arguments(spec.task.container.args, trusting: settings.trustedProxies)
     }
     spec.task.container.args = IngressStack.withReadTimeout(spec.task.container.args)
-    if view.supports(.verification) { spec.task = IngressStack.withIPv6(spec.task) }
+    spec.task = IngressStack.withIPv6(spec.task)
     try spec.validate()
     if old?.spec.task.placement != spec.task.placement { try Self.checkNodes(for: spec.task, in: view) }
     try IngressRules.setIngress(settings, in: &transaction)

@@ -8,7 +8,7 @@ import ManagerCore
 enum PortNodes {
   static func assign(to id: ServiceID, localNode: NodeID?, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
-    guard var service = view.service(id), view.supports(.verification) else { return }
+    guard var service = view.service(id) else { return }
     let node = node(for: service, localNode: localNode, in: view)
     if node == service.portNode { return }
     service.portNode = node

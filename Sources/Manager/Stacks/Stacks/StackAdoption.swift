@@ -2,9 +2,8 @@ import ClusterModel
 import ClusterStore
 package import ManagerCore
 
-/// The leader loop that updates each `ClusterStack` to list the objects that carry its stack label. Release 0.2.0 had
-/// only the labels, so the loop also creates the missing `ClusterStack`s once every manager can store them.
-/// It also forgets the services that have been down for `DownService.period`.
+/// The leader loop that updates each `ClusterStack` to list the objects that carry its stack label, also those that no
+/// deploy has made. It also forgets the services that have been down for `DownService.period`.
 package enum StackAdoption {
   package static func run(in loops: LoopContext) async {
     await LeaderLoop("sync-stacks", in: loops).run(wakingOn: .matching { $0.concernsStacks }) {
@@ -31,7 +30,6 @@ package enum StackAdoption {
 
   /// The names of the stacks whose stored `ClusterStack` would be changed by `syncStack`.
   static func outdatedStacks(in view: StoreView) -> [String] {
-    guard view.supports(.operations) else { return [] }
     let members = view.labelledMembers()
     return Set(members.keys).union(view.stacks.map(\.name)).sorted().filter { name in
       var scratch = StoreTransaction(base: view)
@@ -50,7 +48,7 @@ extension StoreChange {
     case .network(let old, let new): new == nil || old?.labels[label] != new?.labels[label]
     case .secret(let old, let new): new == nil || old?.labels[label] != new?.labels[label]
     case .volume(let old, let new): new == nil || old?.labels[label] != new?.labels[label]
-    default: changesFeatureLevel
+    default: false
     }
   }
 }

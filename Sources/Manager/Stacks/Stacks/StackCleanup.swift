@@ -149,8 +149,9 @@ struct StackCleanup {
     if isAnyBusy { return .waitsForStore }
     let unreachable = unwanted.filter { $0.hasData && $0.nodeID.map(isConnected) == false }
     if unreachable.contains(where: { $0.nodeID.flatMap(view.node)?.state == .ready }) { return .waitsForNode }
+    let outdated = unwanted.filter { $0.hasData && $0.nodeID.flatMap(view.node)?.isOutdated == true }
     for volume in volumes {
-      guard unwanted.contains(volume), !unreachable.contains(volume) else {
+      guard unwanted.contains(volume), !unreachable.contains(volume), !outdated.contains(volume) else {
         var kept = volume.keptFinding
         if disposal != nil, let origin = volume.origin, !volume.isPath {
           let path = origin.path.isEmpty ? "a relative path" : origin.path
@@ -162,7 +163,7 @@ struct StackCleanup {
         continue
       }
       try VolumeRecords.discard(volume, now: now(), in: &transaction)
-      let location = volume.location(toTrash: disposal == .trash && view.supports(.dataRecords), now: now())
+      let location = volume.location(toTrash: disposal == .trash, now: now())
       if let location, volume.hasData || isConnected(location.node) {
         operation.garbage.append(location)
       }
@@ -175,6 +176,11 @@ struct StackCleanup {
           .failedPrecondition,
           "\(volume.placeText) was not deleted, because its node cannot be reached; the rest of the stack was; "
             + "repeat the command when the node is back, or use 'warren volume delete --force \(volume.name)'"))
+    } else if let volume = outdated.first, let reason = volume.nodeID.flatMap(view.node)?.outdatedReason {
+      operation.failure = ClusterOperation.Failure(
+        WarrenError(
+          .failedPrecondition,
+          "\(volume.placeText) was not deleted, but the rest of the stack was; \(reason), then repeat the command"))
     }
     return nil
   }

@@ -13,7 +13,6 @@ package enum StackOperations {
     of name: String, volumes: ClusterVolume.Disposal? = nil, downAt: Timestamp? = nil,
     in transaction: inout StoreTransaction
   ) throws -> OperationID {
-    try transaction.view.require(.operations)
     let isDown = downAt != nil && volumes == nil
     if var running = transaction.view.unfinishedOperation(.deleteStack, of: name) {
       if volumes != nil, case .deleteStack(let services, nil, _) = running.work {

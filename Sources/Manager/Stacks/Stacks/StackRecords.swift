@@ -4,8 +4,8 @@ import ManagerCore
 import Orchestration
 
 package enum StackRecords {
-  /// Creates, updates or removes the stored `ClusterStack`. If the stack has no deploy history (0.2.0 kept none), its
-  /// current services are recorded as the first deploy. Tasks are not changed.
+  /// Creates, updates or removes the stored `ClusterStack`. If the stack's services were labelled without a deploy,
+  /// they are recorded as its first deploy. Tasks are not changed.
   /// - Parameter members: the stack's entry of `labelledMembers`, if the caller already has it.
   package static func syncStack(
     _ name: String, members: [ObjectName]? = nil, in transaction: inout StoreTransaction
@@ -25,10 +25,6 @@ package enum StackRecords {
       var deploy = DeployHistory.snapshot(of: services, as: 1, of: stack, in: transaction.view)
       deploy.isAdopted = true
       try DeployHistory.append(deploy, to: &stack, in: &transaction)
-      // 0.2.0 did not record which job an update waits for.
-      for service in services where service.isUpdatingAfterJobs {
-        try AwaitedJobs.bindJobs(of: service.id, isUpdated: true, in: &transaction)
-      }
     }
     if stack.members.isEmpty, stack.downServices.isEmpty, !stack.deleting {
       if let stored { try transaction.remove(stored) }

@@ -32,9 +32,7 @@ extension ClusterNode {
 
   /// Returns the reason why the node cannot join a cluster network with this address range, or nil if it can.
   package func obstacle(to range: ClusterRange) -> String? {
-    guard description.featureLevel >= .networks, let underlay = description.underlay else {
-      return "its version of Warren has no cluster network; upgrade it"
-    }
+    guard let underlay = description.underlay else { return "its version of Warren has no cluster network; upgrade it" }
     if let route = underlay.routes.first(where: range.subnet.overlaps) {
       return "its route to \(route) overlaps the cluster range \(range); remove that route"
     }

@@ -1,11 +1,9 @@
-/// The backup calls that a manager makes to a node. They need `FeatureLevel.safeguards`.
+/// The backup calls that a manager makes to a node.
 package protocol BackupOperations: Sendable {
   /// Throws unless the node can open the repository that holds volume backups, and write to it.
   func probeRepository(_ access: BackupAccess) async throws
   /// Backs up the plan's items now. The backup continues even if the caller drops the stream.
   func runBackup(_ plan: BackupPlan) async throws -> AsyncThrowingStream<BackupProgress, any Error>
-  /// The node's records of its backups. Called only if the leader or the node is below `FeatureLevel.verification`.
-  func backupRecords() async throws -> [BackupRecord]
 }
 
 extension VolumeOperations {

@@ -24,14 +24,14 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOp
   func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<
     PullProgress, any Error
   >
-  /// Whether the image exists for the node's platform. The call pulls nothing. Needs `FeatureLevel.resilience`.
+  /// Whether the image exists for the node's platform. The call pulls nothing.
   func hasPlatform(of reference: String, login: RegistryLogin?) async throws -> Bool
 
   /// Removes the images that no task of this node uses.
   /// - Parameter references: the images to consider; empty for all.
   /// - Returns: the references removed, and the bytes freed in content and in unpacked layers.
   func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64)
-  /// Removes the layers that failed pulls have left, and returns the bytes freed. Needs `FeatureLevel.independence`.
+  /// Removes the layers that failed pulls have left, and returns the bytes freed.
   func pruneDownloads() async throws -> Int64
 
   /// How the node reaches the other nodes of the mesh.
@@ -44,9 +44,9 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOp
   func probeAddress(_ ip: IPv4Address) async throws -> AddressProbe
   /// The resource usage of the machine, and of each running task.
   func usage() async throws -> [ResourceUsage]
-  /// The usage that the node has recorded. Needs `FeatureLevel.operability`.
+  /// The usage that the node has recorded.
   func usageHistory(_ query: UsageQuery) async throws -> [UsageSeries]
-  /// Measures what uses the space on the node's disks. It writes nothing, and needs `FeatureLevel.operability`.
+  /// Measures what uses the space on the node's disks. It writes nothing.
   func measureDisks(_ query: DiskQuery) async throws -> DiskReport
 }
 

@@ -1,4 +1,4 @@
-/// The calls that a manager makes to a node during a restore. They need `FeatureLevel.safeguards`.
+/// The calls that a manager makes to a node during a restore.
 package protocol RestoreOperations: Sendable {
   /// Downloads a backup snapshot next to the live data and verifies it. The files are on disk when this returns.
   /// - Returns: with `isPartial`, the paths that could not be read, relative to the snapshot's top-level entry.
@@ -15,7 +15,7 @@ package struct SnapshotFetch: Hashable, Sendable {
   package enum Source: Hashable, Sendable {
     case backup(BackupSnapshot, BackupAccess)
     /// The directory with this id in the node's trash. The restored files may be hard links into it, so the caller must
-    /// delete that directory once they are in use. Needs `FeatureLevel.operability`.
+    /// delete that directory once they are in use.
     case trash(String)
 
     package var id: String {
@@ -42,7 +42,7 @@ package struct SnapshotFetch: Hashable, Sendable {
   /// Whether the fetch is for a restore drill. If so, it leaves extra disk space free, and a snapshot of a directory is
   /// also stored under `fileName`, as a subdirectory of the volume.
   package var isScratch = false
-  /// Whether the fetch skips unreadable data instead of failing. Needs `FeatureLevel.resilience`.
+  /// Whether the fetch skips unreadable data instead of failing.
   package var isPartial = false
 
   package init(_ source: Source, into volume: VolumeCopy) {

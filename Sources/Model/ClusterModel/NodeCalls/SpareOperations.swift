@@ -1,9 +1,9 @@
-/// The calls that put an image on a node in case another node is lost. They need `FeatureLevel.survival`.
+/// The calls that put an image on a node in case another node is lost.
 package protocol SpareOperations: Sendable {
   /// Pulls `NAME@DIGEST` as a spare copy.
   /// - Returns: false if the registry cannot be reached, and has not refused this image before.
   func pullSpare(_ reference: String, login: RegistryLogin?) async throws -> Bool
-  /// Loads another node's export as a spare copy. An older node loads it like any archive.
+  /// Loads another node's export as a spare copy.
   /// - Parameter isPulled: whether the archive is from `exportPulledImage`.
   func loadSpare(_ archive: AsyncThrowingStream<[UInt8], any Error>, isPulled: Bool) async throws
   /// Streams an OCI layout archive of `NAME@DIGEST`.

@@ -1,4 +1,4 @@
-/// The calls that a manager makes to a node for an update. They need `FeatureLevel.resilience`.
+/// The calls that a manager makes to a node for an update.
 package protocol UpdateOperations: Sendable {
   /// Looks the tag up in the registry, through the node's mirrors, without pulling the image.
   func lookUpTag(_ query: TagQuery, login: RegistryLogin?) async throws -> TagAnswer
@@ -13,12 +13,11 @@ package protocol UpdateOperations: Sendable {
   /// - Parameter yielding: copies of updates in the trash, which the node deletes if that makes room for the new ones.
   func cloneData(_ clones: [DataClone], maxFreeze: Duration, yielding: [String]) async throws
 
-  /// The TCP ports that the task's processes listen on, except ephemeral ones and those on a loopback address. Needs
-  /// `FeatureLevel.operability`.
+  /// The TCP ports that the task's processes listen on, except ephemeral ones and those on a loopback address.
   func listeningPorts(of task: TaskID) async throws -> Set<UInt16>
 
   /// Keeps a restore drill or a trial update from filling the disk: waits until the free space falls to the node's
-  /// reserve, or so far that the trash would be emptied, and then suspends the test stack's containers. Needs `FeatureLevel.operability`.
+  /// reserve, or so far that the trash would be emptied, and then suspends the test stack's containers.
   /// - Parameter stack: see `Drill.stack(of:)`.
   func guardReserve(from stack: String) async throws
 }
@@ -74,8 +73,7 @@ package struct DataClone: Hashable, Sendable {
   /// The name under which the source is copied into the target volume. If empty, a source directory becomes the
   /// volume's root, and a source file keeps its name.
   package var fileName: String
-  /// Whether to clone a directory by mounting an overlay file system over it, instead of copying it. A node below
-  /// `FeatureLevel.operability` copies the directory anyway.
+  /// Whether to clone a directory by mounting an overlay file system over it, instead of copying it.
   package var isOverlay = false
 
   package init(of source: ClusterVolume, as target: VolumeCopy, fileName: String) {

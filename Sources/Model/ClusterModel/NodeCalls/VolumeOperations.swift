@@ -23,8 +23,6 @@ package protocol VolumeOperations: RestoreOperations {
   /// deleted; the node only forgets it. Succeeds if the directory does not exist.
   func deleteVolume(_ data: String) async throws
 
-  // The methods below need `FeatureLevel.dataRecords`.
-
   /// Waits until no container uses the directory, and moves it to the trash. Succeeds if it is there already.
   /// - Throws: `notFound` if the directory is neither among the node's volumes nor in its trash.
   func trashVolume(_ volume: VolumeCopy) async throws
@@ -34,7 +32,6 @@ package protocol VolumeOperations: RestoreOperations {
   func listTrash(withSizes: Bool) async throws -> [VolumeCopy]
   /// - Parameter dockerVolumes: the volumes to look for in Docker's directory; nil to leave Docker out.
   func surveyData(paths: [String], dockerVolumes: [String]?) async throws -> NodeData
-  /// Needs `FeatureLevel.survival`.
   func probeMounts(_ query: MountQuery) async throws -> [String: NodeMount]
   /// Does a three-way merge of the client's files, the volume's files and the last upload, as `sync.rules` allows.
   func syncFiles(_ sync: FileSync, contents: @escaping ArchiveSource) async throws -> FileSyncReport

@@ -32,20 +32,15 @@ package struct NodeDevices: Hashable, Sendable {
 extension ClusterNode {
   /// The first device that the container requires and the node lacks.
   package func missingDevice(of container: ContainerSpec) -> String? {
-    lacking(container.devices.filter { !maySkip($0, of: container) }).first
+    lacking(container.devices.filter { !container.isOptional(device: $0) }).first
   }
 
   /// The optional devices that the node lacks. The container starts there without them.
   package func skippedDevices(of container: ContainerSpec) -> [String] {
-    lacking(container.devices.filter { maySkip($0, of: container) })
+    lacking(container.devices.filter(container.isOptional(device:)))
   }
 
-  /// Whether the container can start without the device. An older worker fails the start if any device is missing.
-  private func maySkip(_ device: String, of container: ContainerSpec) -> Bool {
-    description.featureLevel >= .operability && container.isOptional(device: device)
-  }
-
-  /// Returns the devices that the node lacks. Nodes before 0.5.0 report none, so all device paths count as present.
+  /// Returns the devices that the node lacks. If it reports none, all device paths count as present.
   private func lacking(_ devices: [String]) -> [String] {
     let sources = devices.map { $0.hasPrefix("/") ? String($0.prefix { $0 != ":" }).normalisedPath : $0 }
     return sources.filter { !(description.devices?.has($0) ?? $0.hasPrefix("/")) }

@@ -15,7 +15,7 @@ package struct ExitStatus: Hashable, Sendable {
   /// The exit code: 128 + n if signal n killed the process, and -1 if the process never started.
   package var code: Int32
   package var cause: Cause
-  /// The reason, for display. Managers and clients before 0.4.0 still parse it, so the wording that
+  /// The reason, for display. Events and old records have only this text, so the wording that
   /// `Cause.init(legacyReason:)` matches must not change.
   package var reason: String
   package var at: Timestamp

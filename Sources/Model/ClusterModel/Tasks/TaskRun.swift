@@ -31,12 +31,6 @@ extension ClusterTask {
   /// Whether the task gets the traffic of its service's names and virtual IP.
   package var isBehindService: Bool { run?.isOnlyContainer ?? true }
 
-  /// The minimum feature level that a node must support to store or run this task.
-  @HighestLevel package var requiredFeatureLevel: FeatureLevel {
-    spec.requiredFeatureLevel
-    if run != nil { .commands }
-  }
-
   /// The owner name recorded in the task's anonymous volumes. As in Compose, a one-off command gets its own volumes, so
   /// that a command that starts a database never opens the files of the service's running database.
   package var volumeOwnerName: String { isOneOff ? displayName : serviceName }

@@ -112,8 +112,7 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   /// The services that mount the data or were the last to mount it, oldest first.
   package var lastUsers: [User] = []
   /// The absolute-path keys that resolve to this directory, each with the time of its binding (`KeyNote.counter`). Only
-  /// `DataBindings` changes this field. Nil for a volume. Also nil in records from 0.4.0 or earlier, where the keys are
-  /// derived from `lastUsers`.
+  /// `DataBindings` changes this field. Nil for a volume, and in a record from before 0.5.0 until it is migrated.
   package var keys: [DataKey: Timestamp]?
   /// When a task that mounts the data was last scheduled, or when the data last moved to another directory. This is
   /// also the time at which the record's `ownKey` was bound to the directory (see `KeyNote.counter`).

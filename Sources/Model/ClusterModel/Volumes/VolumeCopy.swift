@@ -102,7 +102,7 @@ package struct NodeData: Hashable, Sendable {
   package var usage: [String: PathUsage] = [:]
   /// The tasks that the node has. Nil for a node of 0.4.0 or earlier.
   package var tasks: Set<TaskID>?
-  /// Nil unless the node was asked about Docker, has it, and has `FeatureLevel.survival`.
+  /// Nil unless the node was asked about Docker, and has it.
   package var docker: Docker?
 
   package init() {}

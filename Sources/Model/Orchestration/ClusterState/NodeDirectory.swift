@@ -3,14 +3,19 @@ package import ClusterModel
 /// The cluster's nodes by id, for the planners.
 package struct NodeDirectory: Sendable {
   let nodes: [NodeID: ClusterNode]
+  let hasOutdatedNode: Bool
 
   package init(_ nodes: some Sequence<ClusterNode>) {
     self.nodes = nodes.indexed(by: \.id)
+    hasOutdatedNode = self.nodes.values.contains(where: \.isOutdated)
   }
 
   subscript(id: NodeID) -> ClusterNode? { nodes[id] }
 
   func isUp(_ id: NodeID) -> Bool { nodes[id]?.state == .ready }
+
+  /// Whether the node is up, but outdated: it keeps its tasks, and could start no replacement.
+  func isPaused(_ id: NodeID?) -> Bool { id.flatMap { nodes[$0] }.map { $0.state == .ready && $0.isOutdated } ?? false }
 }
 
 /// A template's placement constraints, which decide the nodes that its tasks may be on.

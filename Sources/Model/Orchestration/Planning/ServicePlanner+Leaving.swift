@@ -25,7 +25,8 @@ extension ServicePlanner {
   /// Whether only nodes that are down, such as this one, may run the current revision. The update then waits for their
   /// return, and keeps its order.
   private func awaitsSite(of node: ClusterNode) -> Bool {
-    service.isRolling && rules.allow(node) && !nodes.nodes.values.contains { $0.state == .ready && rules.allow($0) }
+    service.isRolling && rules.allow(node)
+      && !nodes.nodes.values.contains { $0.state == .ready && !$0.isOutdated && rules.allow($0) }
   }
 
   /// Whether the task is the version that worked, beside a replacement that has failed. It stays while its container

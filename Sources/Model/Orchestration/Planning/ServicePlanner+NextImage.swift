@@ -45,9 +45,7 @@ extension ServicePlanner {
   private func needsNextImage(_ task: ClusterTask, in slot: Slot) -> Bool {
     guard task.status.state == .running, !task.isStandby, let node = node(of: task) else { return false }
     // A node that cannot answer, or that the service is leaving, must not hold up the rollout.
-    guard node.state == .ready, node.runtimeProblem.isEmpty, node.description.featureLevel >= .compose,
-      rules.allow(node)
-    else { return false }
+    guard node.state == .ready, node.runtimeProblem.isEmpty, rules.allow(node) else { return false }
     if task.status.isUp, isStartFirst(replacing: current(slot)) { return false }
     return task.spec.container.image != imageRequest.reference || task.status.imageDigest != imageRequest.digest
   }

@@ -50,8 +50,7 @@ extension ServicePlanner {
       if !service.pins.isEmpty, !service.isRolling { service.pins = [:] }
       return
     }
-    let recordsPaths = (try? FeatureLevel.dataRecords.require(ofManagersAmong: nodes.nodes.values)) != nil
-    guard service.spec.task.needsPins || !recordsPaths else { return }
+    guard service.spec.task.needsPins else { return }
     let settled = Set(placed.filter(\.needsPin).map(\.slot))
     for task in placed.sorted(by: { Self.isNewer($1, $0) }) where !settled.contains(task.slot) {
       // Pinning a slot to a node that the new constraints exclude would block the replacement task. Do so only to
@@ -65,9 +64,8 @@ extension ServicePlanner {
 }
 
 extension ClusterTask {
-  /// Whether the service must record this replica's node in `pins`. This also applies to a replica whose bind mounts
-  /// have no data records, which are not created while the cluster has a 0.2.0 manager.
-  var needsPin: Bool { slot > 0 && (spec.needsPins || spec.pinsSlots && paths.isEmpty) }
+  /// Whether the service must record this replica's node in `pins`.
+  var needsPin: Bool { slot > 0 && spec.needsPins }
 
   /// Whether a task on another node would write to the same data.
   var writesSharedVolume: Bool {

@@ -24,7 +24,7 @@ extension ServicePlanner {
       let isAway = task.slot == 0 && task.isPlaced && task.nodeID.map { nodes[$0]?.state == .down } ?? false
       return isAway ? .keep : .replace(due: now)
     }
-    if isTriedAgain(task) || runsAnotherImage(task) { return .replace(due: now) }
+    if isTriedAgain(task) || runsAnotherImage(task), !nodes.isPaused(task.nodeID) { return .replace(due: now) }
     if task.hasGivenUp { return .keep }
     switch task.status.state {
     case .rejected, .shutdown: return .replace(due: earliestReplacement(of: task, history: history))
@@ -85,7 +85,7 @@ extension ServicePlanner {
     let rules = rules(of: task)
     return nodes.nodes.values.contains {
       $0.id != task.nodeID && $0.state == .ready && !$0.isRebooting && $0.runtimeProblem.isEmpty && rules.allow($0)
-        && $0.hasHardware(for: task.spec.container)
+        && !$0.isOutdated && $0.hasHardware(for: task.spec.container)
     }
   }
 

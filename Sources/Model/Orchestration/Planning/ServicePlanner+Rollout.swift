@@ -9,6 +9,7 @@ import ClusterModel
 /// 3. A slot is done when its new task is proven and its old task has stopped, or when its failure is tolerated.
 /// 4. At most `parallelism` slots are replaced at a time, with `delay` between them. Slots that are down go first.
 /// 5. A canary waits for promotion once its share of the slots is done. The rollout completes when all slots are done.
+/// 6. A slot on an outdated node keeps its revision until that node is upgraded, since no new task could start there.
 ///
 /// The planner keeps no state, so any leader can take the next step. It derives each slot's progress from the slot's
 /// tasks and the service's `Rollout`.
@@ -68,6 +69,7 @@ extension ServicePlanner {
   /// The revision and spec that the slot should run now. A slot keeps the old revision until the rollout selects it.
   /// From then on, all of the slot's tasks get the new revision, including later replacements.
   func template(for slot: Slot) -> Template {
+    if let task = pausedTask(of: slot) { return template(of: task) }
     guard service.isRolling, let rollout = service.rollout, !turn.contains(slot.key) else { return newTemplate }
     // Tasks that a scale-down removed no longer belong to the slot.
     let members = members(of: slot).filter { $0.desiredState != .remove }.sorted(by: Self.isRetiredLater)
@@ -92,6 +94,14 @@ extension ServicePlanner {
     // rollback moves to a revision that is known to work, so there the slot starts on the target revision.
     if rollout.isRebalance || rollout.kind == .rollback && !isHeld { return newTemplate }
     return service.template(of: rollout.from).map { Template(number: rollout.from, spec: $0) } ?? newTemplate
+  }
+
+  /// The slot's only task, if it has an earlier revision and lives on an outdated node that is up.
+  private func pausedTask(of slot: Slot) -> ClusterTask? {
+    guard nodes.hasOutdatedNode, case let wanted = current(slot), wanted.count == 1, let task = wanted.first,
+      task.revision != service.revision, task.isPlaced, !task.status.state.isTerminal
+    else { return nil }
+    return nodes.isPaused(task.nodeID) ? task : nil
   }
 
   /// The service's template for the task's revision. Falls back to the task's own spec if the service no longer has
@@ -328,7 +338,7 @@ extension ServicePlanner {
       return
     }
     // Slots that are not serving go first, because replacing them loses nothing.
-    let waiting = slots.filter { if case .waiting = $0.1 { true } else { false } }
+    let waiting = slots.filter { if case .waiting = $0.1 { pausedTask(of: $0.0) == nil } else { false } }
     let down = waiting.filter { $0.1 == .waiting(isUp: false) && !isWithoutPlace($0.0) }
     let up = waiting.filter { $0.1 == .waiting(isUp: true) }
     let next = (down + up + waiting.filter { isWithoutPlace($0.0) }).prefix(room).map(\.0)

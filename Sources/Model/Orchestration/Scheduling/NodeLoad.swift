@@ -31,8 +31,7 @@ struct NodeLoad {
   private var failures: [ServiceID: Int] = [:]
   private static let mostFailures = 5
 
-  /// - Parameter isMixed: whether the cluster has an older node that does not support fallback ports (see `OwnPort`).
-  init(node: ClusterNode, isMixed: Bool = false) {
+  init(node: ClusterNode) {
     self.node = node
     ports = node.description.ownPorts.map { HeldPort(port: $0.secondListener, holder: "warren itself") }
     guard node.isManager else { return }
@@ -41,7 +40,7 @@ struct NodeLoad {
       // A manager that advertises an IP address listens only there. With a host name, it listens on all addresses.
       let port = PublishedPort(
         hostIP: IPAddressText.isValid(own.host) ? own.host : "", hostPort: UInt16(clamping: own.port), containerPort: 0)
-      if let yieldable = node.yieldablePorts(isMixed: isMixed).first(where: { $0.isWanted(by: [port]) }) {
+      if let yieldable = node.yieldablePorts.first(where: { $0.isWanted(by: [port]) }) {
         managerPorts.append(yieldable)
       } else {
         ports.append(HeldPort(port: port, holder: "warren itself"))
@@ -144,9 +143,8 @@ struct ClusterLoad {
   init(nodes: some Sequence<ClusterNode>) {
     // The indices are sorted instead of the nodes, which are large and slow to move.
     let nodes = Array(nodes)
-    let isMixed = nodes.hasNodeWithoutSecondPorts
     let order = nodes.indices.sorted { nodes[$0].id < nodes[$1].id }
-    self.nodes = order.map { NodeLoad(node: nodes[$0], isMixed: isMixed) }
+    self.nodes = order.map { NodeLoad(node: nodes[$0]) }
     for (position, load) in self.nodes.enumerated() { positions[load.node.id] = position }
   }
 

@@ -83,14 +83,9 @@ struct HostPortFilter: PlacementFilter {
   private func isShared(_ held: NodeLoad.HeldPort) -> Bool { sharedBy != nil && held.sharedBy == sharedBy }
 }
 
-/// Requires a node that is new enough for the features that the task uses. An older worker would ignore unknown fields,
-/// and start the container without those settings.
-struct FeatureLevelFilter: PlacementFilter {
-  let level: FeatureLevel
-
-  func check(_ load: NodeLoad) -> Unfit? {
-    load.node.description.featureLevel < level ? .outdated([load.node.id], level) : nil
-  }
+/// Excludes outdated nodes. Their worker would ignore unknown fields, and start the container without those settings.
+struct VersionFilter: PlacementFilter {
+  func check(_ load: NodeLoad) -> Unfit? { load.node.isOutdated ? .outdated([load.node.id]) : nil }
 }
 
 /// Requires a node that has joined the cluster network. Elsewhere, the task could not be attached to its networks.

@@ -22,9 +22,10 @@ package enum Rebalancer {
     let allowed = movableServices(services.filter { singleReplicas || !$0.spec.isSingleContainer })
     let movable = Set(allowed.map(\.id)).subtracting(unsettled)
     let servicesByID = services.indexed(by: \.id)
+    let directory = NodeDirectory(nodes)
     var candidates = placed.indices.filter { index in
       let task = placed[index]
-      return task.isMeantToRun && movable.contains(task.serviceID)
+      return task.isMeantToRun && movable.contains(task.serviceID) && !directory.isPaused(task.nodeID)
         && !task.withoutDisposableVolumes(of: servicesByID[task.serviceID]?.spec).isTiedToNode
     }
     var moves: [Move] = []
@@ -49,7 +50,7 @@ package enum Rebalancer {
     _ service: ClusterService, tasks: [ClusterTask], among services: some Sequence<ClusterService>, nodes: NodeDirectory
   ) -> (task: ClusterTask, place: String)? {
     guard tasks.count > 1, tasks.count == service.spec.mode.replicas, let place = sharedPlace(of: tasks, nodes: nodes),
-      tasks.allSatisfy({ $0.status.isUp && $0.nodeID.map(nodes.isUp) == true }),
+      tasks.allSatisfy({ $0.status.isUp && $0.nodeID.map(nodes.isUp) == true && !nodes.isPaused($0.nodeID) }),
       movableServices(Array(services)).contains(where: { $0.id == service.id })
     else { return nil }
     let movable = tasks.filter { !$0.withoutDisposableVolumes(of: service.spec).isTiedToNodeApartFromReadPaths }

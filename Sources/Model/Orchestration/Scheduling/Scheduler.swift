@@ -284,7 +284,7 @@ package enum Scheduler {
     var filters: [any PlacementFilter] = [RebootFilter()]
     let spec = task.spec
     if !spec.placement.constraints.isEmpty { filters.append(ConstraintFilter(spec.placement)) }
-    if task.requiredFeatureLevel > .base { filters.append(FeatureLevelFilter(level: task.requiredFeatureLevel)) }
+    filters.append(VersionFilter())
     filters.append(HardwareFilter(container: spec.container))
     if spec.needsClusterNetwork { filters.append(ClusterNetworkFilter()) }
     if spec.reservations != Resources() { filters.append(ResourceFilter(reservations: spec.reservations)) }

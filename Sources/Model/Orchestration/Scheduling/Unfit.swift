@@ -16,7 +16,7 @@ enum Unfit: Hashable {
   case maxPerNode(Int)
   case taskLimit
   case platform(image: String, String)
-  case outdated([NodeID], FeatureLevel)
+  case outdated([NodeID])
   case device(String)
   case outsideNetwork
   case withoutNetworkOwner(String)
@@ -58,8 +58,7 @@ enum Unfit: Hashable {
     case .maxPerNode(let limit): "already has \(limit) of the service (max per node)"
     case .taskLimit: "already has \(ClusterNode.mostTasks) tasks, the limit of a node"
     case .platform(let image, let platform): "image \(image) is not for \(platform)"
-    case .outdated(let nodes, let level):
-      "version too old for \(level.features) (upgrade \(nodes.sorted().prefix(10).map(\.rawValue).joined(separator: ", ")))"
+    case .outdated(let nodes): "older than \(FeatureLevel.previousRelease) (upgrade Warren on \(nodes.abridgedList))"
     }
   }
 
@@ -90,9 +89,7 @@ enum Unfit: Hashable {
 
   /// Merges two reasons from the same group into a single reason for the message.
   private func merged(with other: Unfit) -> Unfit {
-    if case (.outdated(let some, let level), .outdated(let others, _)) = (self, other) {
-      return .outdated(some + others, level)
-    }
+    if case (.outdated(let some), .outdated(let others)) = (self, other) { return .outdated(some + others) }
     return other.free > free ? other : self
   }
 

@@ -17,6 +17,9 @@ extension ClusterService {
 
   package var slots: [DataSlot] { dataSlots.map { DataSlot(self, $0) } }
 
+  /// Whether the service has pins although the records of its paths keep the slots on their nodes.
+  package var hasRedundantPins: Bool { !pins.isEmpty && spec.task.pinsSlots && !spec.task.needsPins }
+
   /// During a rollout, the named volumes of the previous revision, which a rollback would need.
   var previousVolumes: [Mount] { isRolling ? rollout.flatMap { template(of: $0.from) }?.namedVolumes ?? [] : [] }
 

@@ -25,7 +25,7 @@ package struct DataBindings: Sendable {
   package init(_ stored: some Sequence<ClusterVolume>, nodes: some Sequence<ClusterNode>) {
     self.nodes = NodeDirectory(nodes)
     paths = PathRecords([])
-    for record in LegacyClaims.withKeys(Array(stored)) { store(record) }
+    for record in stored { store(record) }
   }
 
   // MARK: Reading

@@ -41,7 +41,6 @@ struct DataGuard {
   /// update gets two tasks in one pass, and both must go to the same node.
   private var newPins: [ServiceID: [Int: NodeID]] = [:]
   private var vitalManagers: Set<NodeID> = []
-  private var nodesWithoutStandbys: Set<NodeID> = []
   private var isVerifying = false
   /// The images known to declare no `VOLUME`. Their tasks need not wait for the check of data after a restore.
   private var plainImages: Set<String> = []
@@ -56,7 +55,6 @@ struct DataGuard {
     bindings.nodes = transaction.nodeDirectory
     recovery = transaction.dataRecovery
     vitalManagers = transaction.nodes.vitalManagers
-    nodesWithoutStandbys = Set(transaction.nodes.filter { $0.description.featureLevel < .availability }.map(\.id))
     isVerifying = transaction.isVerifyingData
     if isVerifying {
       let plain = transaction.tasks.filter { $0.status.state == .running && $0.status.anonymousVolumes.isEmpty }
@@ -153,7 +151,6 @@ struct DataGuard {
       standbys += declaredStandbys(of: user.service.id, user.service.spec.task)
     }
     demand.avoided = Set(standbys.compactMap(\.node))
-    if !standbys.isEmpty { demand.avoided.formUnion(nodesWithoutStandbys) }
     if standbys.contains(where: { $0.failover == .auto }) { demand.avoided.formUnion(vitalManagers) }
     return demand
   }

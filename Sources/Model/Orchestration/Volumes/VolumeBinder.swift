@@ -19,7 +19,6 @@ package struct VolumeBinder {
   /// The volumes with data whose node is down or removed.
   private var unreachable: [ClusterVolume] = []
   private var nodes = NodeDirectory([])
-  private var recordsPaths = false
   private var writers: DepartingWriters?
   private let makeWriters: () -> DepartingWriters
   private let newID: () -> VolumeID
@@ -32,7 +31,6 @@ package struct VolumeBinder {
     dataGuard = DataGuard(transaction)
     lockedPaths = transaction.volumes.filter { DataGuard.lock($0) != nil && $0.hostPath != nil }.sorted(on: \.id)
     unreachable = transaction.volumes.filter { $0.hasData && $0.nodeID.map(nodes.isUp) == false }
-    recordsPaths = (try? FeatureLevel.dataRecords.require(ofManagersAmong: transaction.nodes)) != nil
     makeWriters = { DepartingWriters(transaction.tasks, nodes: nodes, service: transaction.service) }
     self.newID = newID
   }
@@ -81,7 +79,7 @@ package struct VolumeBinder {
       placed.volumeNote = note
     }
     bound += bindAnonymousVolumes(of: &placed)
-    if recordsPaths { bound += bindPaths(of: &placed, in: slot, on: node.id) }
+    bound += bindPaths(of: &placed, in: slot, on: node.id)
     if let record = bound.map(\.volume).first(where: { $0.shared?.isUsable(on: node.id) == false }) {
       return "node \(node.id) does not have the file system of \(record.hostPath ?? record.name) mounted"
     }

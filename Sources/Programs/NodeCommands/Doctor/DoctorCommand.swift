@@ -20,8 +20,6 @@ struct DoctorCommand: AsyncParsableCommand {
     completion: .file(),
     transform: PathText.parse)
   var containerdAddress: String?
-  @Option(help: ArgumentHelp("Has no effect: CNI plugins are not needed.", valueName: "path"), completion: .directory)
-  var cniPath: [String] = []
   @Option(
     help: ArgumentHelp(
       "Addresses for containers outside the cluster network (default: 10.87.0.0/16).", valueName: "cidr"))

@@ -38,8 +38,6 @@ struct NodeOptions: ParsableArguments {
   var containerdAddress: String?
   @Option(help: ArgumentHelp("Namespace in containerd (default: warren).", valueName: "name")) var containerdNamespace:
     String?
-  @Option(help: ArgumentHelp("Has no effect: CNI plugins are not needed.", valueName: "path"), completion: .directory)
-  var cniPath: [String] = []
   @Option(
     help: ArgumentHelp(
       "Addresses for containers outside the cluster network (default: 10.87.0.0/16).", valueName: "cidr"))
@@ -76,7 +74,8 @@ struct NodeOptions: ParsableArguments {
     (settings.nanoCPUs, settings.memoryBytes) = (cpu, memory)
     settings.labels = label.isEmpty ? nil : label.byKey
     (settings.containerdAddress, settings.containerdNamespace) = (containerdAddress, containerdNamespace)
-    (settings.cniPaths, settings.subnet, settings.bridge) = (cniPath.isEmpty ? nil : cniPath, cniSubnet, bridge)
+    settings.subnet = cniSubnet
+    settings.bridge = bridge
     (settings.nameServers, settings.metricsAddress, settings.drainsOnStop) = (
       dns.isEmpty ? nil : dns, metricsAddr, drain
     )

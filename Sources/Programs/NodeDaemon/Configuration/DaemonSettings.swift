@@ -12,8 +12,6 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
   package var labels: [String: String]?
   package var containerdAddress: String?
   package var containerdNamespace: String?
-  /// Unused, but kept in the file so that a downgrade to Warren 0.1.0 works.
-  package var cniPaths: [String]?
   package var meshPort: UInt16?
   package var subnet: String?
   package var bridge: String?
@@ -43,7 +41,7 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
       nanoCPUs: nanoCPUs ?? earlier.nanoCPUs,
       memoryBytes: memoryBytes ?? earlier.memoryBytes,
       labels: labels ?? earlier.labels, containerdAddress: containerdAddress ?? earlier.containerdAddress,
-      containerdNamespace: containerdNamespace ?? earlier.containerdNamespace, cniPaths: cniPaths ?? earlier.cniPaths,
+      containerdNamespace: containerdNamespace ?? earlier.containerdNamespace,
       meshPort: meshPort ?? earlier.meshPort, subnet: subnet ?? earlier.subnet,
       bridge: bridge ?? earlier.bridge, nameServers: nameServers ?? earlier.nameServers,
       metricsAddress: metricsAddress ?? earlier.metricsAddress,

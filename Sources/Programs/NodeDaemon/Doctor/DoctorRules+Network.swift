@@ -133,9 +133,9 @@ extension DoctorRules {
         "mesh", "chain \(filter.chain) of table \(filter.table) drops \(effect)",
         fix: filter.chain == "INPUT" ? iptables : nft)
     }
-    guard let peers = report.droppingProbes, !peers.isEmpty else { return nil }
+    guard !report.droppingProbes.isEmpty else { return nil }
     return .warning(
-      "mesh", "a firewall on \(peers.joined(separator: ", ")) drops \(effect)",
+      "mesh", "a firewall on \(report.droppingProbes.joined(separator: ", ")) drops \(effect)",
       fix: "allow them there, for example with: \(iptables)")
   }
 

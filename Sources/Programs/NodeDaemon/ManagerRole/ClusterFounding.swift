@@ -38,7 +38,7 @@ struct ClusterFounding {
   }
 
   private func storeCluster(authority: AuthorityRecord?) async throws {
-    try await store.update { transaction in
+    try await store.updateBeforeMigration { transaction in
       var stored = transaction.view.cluster ?? Cluster(id: cluster)
       guard stored.id == cluster else {
         throw WarrenError(

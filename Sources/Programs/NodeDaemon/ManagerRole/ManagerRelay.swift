@@ -64,7 +64,7 @@ struct ManagerRelay: Service {
 
   private func announce(port: UInt16) async {
     guard let known = store.view.node(configuration.nodeID)?.description.underlay?.port, known != port else { return }
-    try? await store.update { transaction in
+    try? await store.updateBeforeMigration { transaction in
       guard var node = transaction.view.node(configuration.nodeID) else { return }
       node.description.underlay?.port = port
       try transaction.put(node)

@@ -18,7 +18,7 @@ struct NodeAnnouncement: Service {
   /// - Parameter keys: the fingerprints of this node's certificate keys; nil keeps the stored fingerprints.
   func store(keys: [String]? = nil) async throws {
     let key = try? MeshKey(dataDirectory: configuration.dataDirectory)
-    try await store.update { transaction in
+    try await store.updateBeforeMigration { transaction in
       let stored = transaction.view.node(configuration.nodeID)
       // A manager that was demoted or replaced must not overwrite the record. `RoleWatch` will soon end this daemon.
       if let stored, !stored.isLastingManager || stored.memberID > member { return }
@@ -54,7 +54,7 @@ struct NodeAnnouncement: Service {
     do {
       try await store(keys: keys)
       // The node must be in the cluster network before the first service can be created.
-      try await store.update { try AddressRules.admitNodesToNetwork(in: &$0) }
+      try await store.updateBeforeMigration { try AddressRules.admitNodesToNetwork(in: &$0) }
     } catch let error as WarrenError where error.code == .resourceExhausted {
       guard let known = store.view.node(configuration.nodeID), (keys ?? []).allSatisfy(known.keys.contains) else {
         throw error

@@ -54,7 +54,7 @@ struct FaultWatch: Service {
     send = { faults in
       if faults == store.view.node(id)?.faults ?? NodeFaults() { return }
       // A failed write is retried by the next check.
-      try? await store.update { try NodeReports.record(faults, of: id, in: &$0) }
+      try? await store.updateBeforeMigration { try NodeReports.record(faults, of: id, in: &$0) }
     }
   }
 

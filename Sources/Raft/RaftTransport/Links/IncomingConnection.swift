@@ -87,7 +87,6 @@ final class IncomingConnection: ChannelInboundHandler {
     reader.limit = FrameLimits.frame
     purpose = hello.purpose
     peer = core.accepted(self, from: hello.from)
-    peer?.takesStatus = hello.takesStatus
     core.madeContact()
     if purpose == .snapshot { receiveSnapshot() }
     if let peer, let address = hello.address, address != peer.address { core.configuration.moved(peer.id, address) }

@@ -23,8 +23,6 @@ final class Peer {
   /// The connection of the snapshot that is being sent to the member.
   var sending: OutgoingConnection?
   var isSendingSnapshot = false
-  /// Whether the member understands `PeerStatus`, according to its latest `Hello`.
-  var takesStatus = false
   /// The task that receives the latest snapshot from the member.
   var receiving: Task<Void, Never>?
   private let lost: () -> Void

@@ -8,9 +8,7 @@ extension TransportCore {
   func keepSendingStatus() {
     guard !isStopped, let now = configuration.now else { return }
     if let leader = user?.reportedLeader {
-      for peer in peers.values where peer.takesStatus {
-        peer.links.first?.send(PeerStatus(time: now(), leader: leader))
-      }
+      for peer in peers.values { peer.links.first?.send(PeerStatus(time: now(), leader: leader)) }
     }
     loop.assumeIsolated().scheduleTask(in: .seconds(1)) { self.keepSendingStatus() }
   }

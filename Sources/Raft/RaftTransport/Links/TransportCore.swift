@@ -101,7 +101,7 @@ final class TransportCore {
   {
     let hello = Hello(
       cluster: configuration.cluster, from: configuration.member, to: peer.id, purpose: purpose,
-      address: configuration.advertised, founder: configuration.founder(), takesStatus: configuration.now != nil)
+      address: configuration.advertised, founder: configuration.founder())
     var callbacks = callbacks
     callbacks.superseded = { [configuration] in configuration.superseded(peer.address) }
     return OutgoingConnection(

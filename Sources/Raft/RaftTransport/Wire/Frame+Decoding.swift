@@ -26,7 +26,7 @@ extension Frame {
       let greeting = Hello(
         version: hello.version, cluster: ClusterID(hello.clusterID), from: MemberID(rawValue: hello.from),
         to: MemberID(rawValue: hello.to),
-        purpose: purpose, address: HostPort(hello.address), founder: hello.founder, takesStatus: hello.takesStatus)
+        purpose: purpose, address: HostPort(hello.address), founder: hello.founder)
       self = .hello(greeting)
     case .welcome(let welcome):
       let refusal = Refusal(rawValue: welcome.refusal.rawValue)

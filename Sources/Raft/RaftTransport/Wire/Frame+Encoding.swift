@@ -41,7 +41,8 @@ extension Frame {
       frame.hello.purpose = .init(rawValue: hello.purpose.rawValue) ?? .unspecified
       frame.hello.address = hello.address?.description ?? ""
       frame.hello.founder = hello.founder
-      frame.hello.takesStatus = hello.takesStatus
+      // Warren 0.8.0 sends its status only to a peer that sets this.
+      frame.hello.takesStatus = true
     case .welcome(let refusal):
       frame.welcome.refusal = refusal.flatMap { .init(rawValue: $0.rawValue) } ?? .none
     case .message(let message): frame.content = .message(try .init(message))

@@ -37,8 +37,6 @@ package struct Hello: Hashable, Sendable {
   package var address: HostPort?
   /// The ID of the member that founded the sender's Raft group in a recovery; 0 if the cluster was never recovered.
   package var founder: UInt64 = 0
-  /// Whether the sender understands `PeerStatus`; false for older versions.
-  package var takesStatus = false
 
   /// The protocol version. Change it only for incompatible changes: members refuse any other version.
   package static let currentVersion: UInt32 = 1

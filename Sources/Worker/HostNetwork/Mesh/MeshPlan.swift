@@ -48,8 +48,7 @@ package struct MeshPlan: Equatable, Sendable {
     return allowed
   }
 
-  /// The endpoints that reach the peer through each relay. They are sorted by the relay's lane number, because a relay
-  /// that runs Warren 0.2.0 supports only the low numbers.
+  /// The endpoints that reach the peer through each relay, sorted by the relay's lane number.
   func relayedEndpoints(of peer: MeshPeer) -> [(relay: NodeID, endpoint: HostPort)] {
     relays.sorted(on: \.key).filter { $0.value.id != peer.id }.map { lane, relay in
       (relay.id, HostPort(host: range.address(of: peer.firstBlock, inLane: lane).description, port: Int(peer.port)))

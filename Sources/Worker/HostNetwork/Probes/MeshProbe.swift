@@ -20,7 +20,7 @@ struct MeshProbe: Equatable {
   var serving: Set<IPv4Address> = []
   /// The receiver's tasks that the sender routes connections to.
   var inUse: Set<IPv4Address> = []
-  /// The sender's containers. Nil if the sender runs Warren 0.2.0, whose probes end or have zero padding here.
+  /// The sender's containers. Nil until it has announced them; the probe then ends here, or has zero padding.
   var tasks: PeerTasks?
 }
 

@@ -10,7 +10,7 @@ package struct ListedFile: Codable, Sendable {
   var size: Int
   var hasHoles: Bool
   var modifiedSeconds: Int
-  // Optional, because Warren 0.4.0 sends neither `modifiedNanoseconds` nor `allocatedBytes`.
+  // An outdated worker of 0.4.0, which keeps its standbys, sends neither of these two fields.
   var modifiedNanoseconds: Int?
   var allocatedBytes: Int?
 

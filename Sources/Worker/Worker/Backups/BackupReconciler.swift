@@ -123,6 +123,4 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
     wakeUps.send()
     return stream
   }
-
-  package func backupRecords() async -> [BackupRecord] { Array(await ledger.records.values) }
 }

@@ -196,8 +196,7 @@ actor ReplicaFeeder {
   private func sendSlice(_ request: ReplicaSync, _ report: @escaping FetchReport) async throws {
     let plan = try group(for: request).plan
     let options = ReplicaSender.Options(slice: slice(of: plan, bytes: Self.requestedSliceBytes))
-    if try await send(plan, .copy(maxFreeze: plan.policy.maxFreeze), options, report).isChecked { return }
-    throw WarrenError(.unimplemented, "the standby's node cannot compare files; upgrade Warren there")
+    try await send(plan, .copy(maxFreeze: plan.policy.maxFreeze), options, report)
   }
 
   /// The next slice of unchanged files to verify. Nil if no verification is due, or the data's size is not known yet.
@@ -261,7 +260,7 @@ actor ReplicaFeeder {
         groups[plan.id]?.copiedSettings = settings
       }
       if !outcome.namesOnlyOnDisk.isEmpty { await record(in: plan) { $0.noteDifferences(outcome.namesOnlyOnDisk) } }
-      if let slice = options.slice, outcome.isChecked { await record(in: plan) { $0.noteEqual(slice) } }
+      if let slice = options.slice { await record(in: plan) { $0.noteEqual(slice) } }
       groups[plan.id]?.wasSentLive = method == .live || method == .stopped
       groups[plan.id]?.status.frozenFor = outcome.frozenFor
       let isUsable = outcome.isFenced || plan.policy.failover == .manual

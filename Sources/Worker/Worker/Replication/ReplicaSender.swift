@@ -20,8 +20,6 @@ struct ReplicaSender: Sendable {
     /// The size of the files that rsync had to compare; nil when it did not run.
     var changedBytes: Int64?
     var sizeBytes: Int64 = 0
-    /// Whether the transfer was verified. False if the receiver's version of Warren cannot compute digests.
-    var isChecked = false
     /// See `ReplicaCheck.Difference`.
     var namesOnlyOnDisk: [String] = []
   }
@@ -45,7 +43,7 @@ struct ReplicaSender: Sendable {
     let link: ReplicationLink
     let token: UInt64?
     let isFenced: Bool
-    let check: ReplicaCheck?
+    let check: ReplicaCheck
   }
 
   private static let filesInMessage = 2000
@@ -66,11 +64,12 @@ struct ReplicaSender: Sendable {
       let isFenced = plan.isTemporary ? false : await isFenced(plan)
       let answer = try await link.ask(.begin(epoch: plan.epoch, generation: plan.generation, dataIDs: plan.dataIDs))
       guard case .ready(let token, let checks) = answer else { throw ReplicationMessage.unexpected }
+      guard checks == true else {
+        throw WarrenError(.unimplemented, "the standby's node is too old to verify a copy; upgrade Warren there")
+      }
       let originals = try await locate()
       let behindCopies = method == .live || method == .stopped ? [:] : originals
-      let check =
-        checks == true
-        ? ReplicaCheck(link: link, store: store, originals: behindCopies, isAtRest: options.isFinal) : nil
+      let check = ReplicaCheck(link: link, store: store, originals: behindCopies, isAtRest: options.isFinal)
       let session = Session(link: link, token: token, isFenced: isFenced, check: check)
       guard case .copy(let maxFreeze) = method else { return try await send(originals, method, session) }
       return try await withCopy(of: originals, maxFreeze: maxFreeze) { try await send($0, method, session) }
@@ -165,17 +164,16 @@ struct ReplicaSender: Sendable {
     if !isUnchanged { try await store.save(SentIndex(fingerprints, token: next), of: plan.id) }
     return Outcome(
       isFenced: session.isFenced, changedBytes: changed.isEmpty ? nil : total,
-      sizeBytes: scans.values.map(\.allocatedBytes).reduce(0, &+), isChecked: session.check != nil,
-      namesOnlyOnDisk: difference.namesOnlyOnDisk)
+      sizeBytes: scans.values.map(\.allocatedBytes).reduce(0, &+), namesOnlyOnDisk: difference.namesOnlyOnDisk)
   }
 
   private func compare(
-    _ trees: [String: OriginalData], _ scans: [String: TreeScan], mayChange: Bool, _ check: ReplicaCheck?
+    _ trees: [String: OriginalData], _ scans: [String: TreeScan], mayChange: Bool, _ check: ReplicaCheck
   ) async throws -> ReplicaCheck.Difference {
     var difference = ReplicaCheck.Difference()
     for (id, tree) in trees {
       for batch in scans[id]?.batches(isIdle: options.isIdle, mayChange: mayChange) ?? [] {
-        try await check?.compare(batch, of: tree, id: id, adding: &difference)
+        try await check.compare(batch, of: tree, id: id, adding: &difference)
       }
     }
     difference.names.sort()

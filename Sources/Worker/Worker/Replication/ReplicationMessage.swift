@@ -9,13 +9,13 @@ import VolumeStorage
 /// `digests`. `commit` is last. All other messages are answered with `done`.
 enum ReplicationMessage: Codable, Sendable {
   case begin(epoch: UInt64, generation: UInt64, dataIDs: Set<String>)
-  /// The token identifies the receiver's last transfer (see `SentIndex`). A receiver running Warren 0.3.0 does not
-  /// support the `check` message, and omits `checks`.
+  /// The token identifies the receiver's last transfer (see `SentIndex`). `checks` says that the receiver answers
+  /// `check`; the sender refuses a receiver that does not.
   case ready(token: UInt64?, checks: Bool?)
   case volume(id: String, sizeBytes: Int64)
   case files(list: [ListedFile])
-  /// If both ends set `blocks`, a `BlockTransfer` runs on the file connection before rsync. Warren 0.4.0 omits
-  /// `blocks`.
+  /// If both ends set `blocks`, a `BlockTransfer` runs on the file connection before rsync. An outdated worker of 0.4.0,
+  /// which keeps its standbys, omits `blocks`.
   case transfer(mayChange: Bool, blocks: Bool?)
   /// The sender must send `ticket` as the first frame on the connection that it opens for rsync.
   case accepted(rsync: Rsync, ticket: String, blocks: Bool?)

@@ -23,16 +23,9 @@ package actor SecretReconciler: NodeReconciler {
   }
 
   package func take(_ state: Assignment) async {
-    let unsealed = state.tasks.updated.flatMap(\.volumes).filter { !$0.isSealed && $0.options.hasClearCredentials }
-    guard state.isComplete || !state.secrets.isEmpty || !unsealed.isEmpty else { return }
+    guard state.isComplete || !state.secrets.isEmpty else { return }
     if state.isComplete { desired = [:] }
     for id in state.secrets.removed { desired[id] = nil }
-    // A Warren 0.2.0 manager sends volume credentials only inside the task's volume binding. Keep a copy as a secret,
-    // because the task loses those credentials if it is recovered from its container.
-    for binding in unsealed where desired[binding.credentialsID] == nil {
-      let id = binding.credentialsID
-      desired[id] = NodeSecret(id: id, name: binding.name, data: binding.options.encoded)
-    }
     for secret in state.secrets.updated { desired[secret.id] = secret }
     for waiter in waiters.values { waiter.send() }
   }

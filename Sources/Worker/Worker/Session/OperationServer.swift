@@ -110,9 +110,6 @@ struct OperationServer: Sendable {
       let steps = try await backups().runBackup(try BackupPlan(wire: plan))
       try await started(writer)
       for try await step in steps { try await writer.write(.with { $0.backupProgress = step.wire(at: "") }) }
-    case .listBackupRecords:
-      let records = try await backups().backupRecords()
-      for record in records { try await writer.write(.with { $0.backupRecord = record.wire }) }
     case .listReplicas:
       let statuses = try await replicas().listReplicas()
       for status in statuses { try await writer.write(.with { $0.replicaStatus = status.wire }) }
@@ -246,7 +243,7 @@ struct OperationServer: Sendable {
       let data = try await operations.surveyData(
         paths: survey.paths, dockerVolumes: survey.withDocker ? survey.dockerVolumes : nil)
       try await write(data, writer)
-      guard survey.withTasks, let tasks = data.tasks else { return }
+      guard let tasks = data.tasks else { return }
       try await writer.write(.with { $0.heldTasks.ids = tasks.map(\.rawValue) })
     case nil:
       throw WarrenError(

@@ -126,8 +126,8 @@ package struct TaskMachine: Sendable {
     switch (event, phase) {
     case (.begin(let found), .new): return begin(found, now: now)
     case (.assigned(let task), _):
-      // Take the new host path bindings, because an upgrade of Warren adds them to running tasks. Keep the current ones
-      // if the manager sends none (Warren 0.2.0), or if the new bindings may be outdated after a restore.
+      // Take the new host path bindings, because a migration adds them to running tasks. Keep the current ones if the
+      // manager sends none, as before that migration, or if the new bindings may be outdated after a restore.
       let keepsKnownPaths = task.paths.isEmpty || task.awaitsVerification
       let paths = keepsKnownPaths ? record.task.paths : task.paths
       let hasNewOrders = task.desiredState > record.task.desiredState || task.control != record.task.control

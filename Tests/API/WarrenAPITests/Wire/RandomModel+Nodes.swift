@@ -15,7 +15,8 @@ extension RandomModel {
       return revoked
     }
     value.lastMemberID = uint64()
-    value.featureLevel = pick([.base, .current])
+    value.lastMigration = UInt32(int(0...9))
+    value.featureLevel = pick([FeatureLevel(rawValue: 0), .current])
     value.removedKeys = texts()
     value.founder = uint64()
     value.formerManagers = list { .init(node: NodeID($0.text()), memberID: $0.uint64(), raftAddress: $0.text()) }
@@ -43,7 +44,7 @@ extension RandomModel {
     var description = NodeDescription(
       hostname: text(), os: text(), architecture: text(), resources: resources(), runtimeVersion: text(),
       warrenVersion: text(), kernel: text())
-    description.featureLevel = pick([.base, .current])
+    description.featureLevel = pick([FeatureLevel(rawValue: 0), .current])
     description.underlay = optional { $0.underlay() }
     description.floatingAddress = optional { $0.addressStatus() }
     description.dataDirectory = text()

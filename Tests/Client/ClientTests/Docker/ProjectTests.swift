@@ -45,7 +45,7 @@ struct ProjectTests {
     #expect(request.intent.services.map(\.spec) == set.services.map(\.spec.wire))
     #expect(request.intent.scope.names == ["shop_db", "shop_web"] && request.intent.scope.recreated == ["shop_web"])
     #expect(request.inactiveServices == ["shop_tool"])
-    #expect(request.changes.isEmpty, "an older manager would deploy them without the scope")
+    #expect(request.changes.isEmpty, "a manager refuses changes beside an intent")
   }
 
   @Test func `The latest build is found even if it has an earlier build's image ID or its node is down`() {

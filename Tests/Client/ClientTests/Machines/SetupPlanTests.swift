@@ -1,4 +1,5 @@
 import ClusterModel
+import ProgramSupport
 import Testing
 
 @testable import ClientKit
@@ -37,6 +38,16 @@ import Testing
   @Test func setupSkipsInstallationOnMachinesThatAlreadyHaveTheSameVersion() throws {
     let machines = try [machine(1), machine(2, "version=1.0.0", "package=installed"), machine(3, "version=0.3.0")]
     #expect(try plan(machines).map(\.package) == [package, nil, package])
+  }
+
+  @Test func setupInstallsThePreviousReleaseButNoOlderOne() throws {
+    func plan(_ version: String) throws -> SetupPlan {
+      let package = WarrenPackage(version: version, architecture: "amd64", file: "warren.deb")
+      return try SetupPlan([machine(1)], managers: 1, cluster: nil, packages: [package], network: nil)
+    }
+    #expect(try plan(WarrenVersion.previous).nodes.map(\.package?.version) == [WarrenVersion.previous])
+    let error = #expect(throws: WarrenError.self) { try plan("0.7.0") }
+    #expect(error?.message.contains("a new node needs \(WarrenVersion.previous) or later; nothing was changed") == true)
   }
 
   @Test func setupAcceptsUbuntu2204() throws {

@@ -16,6 +16,7 @@ extension DataCluster {
   func deploy(
     _ file: DataFile, from client: DataClient = .laptop, prunes: Bool = false, usesLocal: Bool = false
   ) throws -> [Finding] {
+    if isOld { return try createInOldShape(file, from: client) }
     let local = client.machine.map(machine)
     let renews = usesLocal && local != nil
     let specs = file.services.map { file.spec(of: $0, from: client) }
@@ -27,14 +28,9 @@ extension DataCluster {
       change.version = view.service(named: spec.name)?.meta.version ?? 0
       change.spec = spec.wire
       change.spreadsReplicas = service.hasDeployReplicas && service.replicas ?? 1 > 1
-      if view.supports(.dataRecords) {
-        change.relativeMounts = relativeMounts(of: spec, on: local, usesLocal: renews)
-      } else {
-        change.spec = resolvedByOldClient(spec, on: local, &request).wire
-      }
+      change.relativeMounts = relativeMounts(of: spec, on: local, usesLocal: renews)
       request.changes.append(change)
     }
-    if !view.supports(.dataRecords) { request.stack = "" }
     let deploy = try Deploy(request, newID: newID)
     return try change(specs.map(\.name), givesUp: renews) {
       let findings = try commit(deploy)
@@ -182,29 +178,7 @@ extension DataCluster {
     }
   }
 
-  /// Resolves relative paths as a 0.2.0 client did: to a constrained absolute path on a node, to a volume on a laptop.
-  private func resolvedByOldClient(
-    _ spec: ServiceSpec, on machine: ModelMachine?, _ request: inout Warren_V1_ApplyServicesRequest
-  ) -> ServiceSpec {
-    var spec = spec
-    for (index, mount) in spec.task.container.mounts.enumerated() {
-      guard let origin = origin(of: mount, in: spec) else { continue }
-      if let machine {
-        let constraint = "node.id==\(machine.id)"
-        if !spec.task.placement.constraints.contains(constraint) { spec.task.placement.constraints.append(constraint) }
-        continue
-      }
-      var volume = ClusterVolume(id: "", name: origin.name)
-      volume.labels = spec.labels
-      request.volumes.append(volume.wire)
-      var copy = Mount(kind: .volume, source: volume.name, target: mount.target, readOnly: mount.readOnly)
-      copy.noCopy = true
-      spec.task.container.mounts[index] = copy
-    }
-    return spec
-  }
-
-  private func origin(of mount: Mount, in spec: ServiceSpec) -> ClusterVolume.Origin? {
+  func origin(of mount: Mount, in spec: ServiceSpec) -> ClusterVolume.Origin? {
     let path = spec.task.variable(mount.target.dropFirst())
     return path.map { ClusterVolume.Origin(project: spec.stack ?? "", path: $0) }
   }

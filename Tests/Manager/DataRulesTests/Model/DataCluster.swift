@@ -25,6 +25,7 @@ final class DataCluster {
   let judge: DataJudge
   let bug: SeededDataBug?
   let sealer = SecretSealer { [keys = SealingKeyring()] in keys }
+  var isOld: Bool
   var backups: [Backup] = []
   var snapshots: [BackupSnapshot] = []
   /// A readable log of what has happened.
@@ -40,17 +41,17 @@ final class DataCluster {
   private var agenda = Agenda()
   private var random = SeededGenerator(seed: 1)
 
-  /// - Parameter isOld: makes the manager one of release 0.2.0, until `upgrade` is called.
+  /// - Parameter isOld: stores new services and their data as 0.2.0 did, until `upgrade` is called.
   init(machines count: Int = 2, isOld: Bool = false, bug: SeededDataBug? = nil) throws {
     self.bug = bug
+    self.isOld = isOld
     let share = ModelShare()
     share.disk.make(ModelShare.paths[0], marker: 0)
     share.disk.make(ModelShare.paths[1])
     machines = (1...count).map { ModelMachine(number: $0, share: share, bug: bug) }
     judge = DataJudge(machines: machines)
     judge.isLenient = isOld
-    var manager = ClusterNode(id: "m1", roles: [.manager], description: NodeDescription(hostname: "m1"))
-    if isOld { manager.description.featureLevel = .stacks }
+    let manager = ClusterNode(id: "m1", roles: [.manager], description: NodeDescription(hostname: "m1"))
     try update { transaction in
       try transaction.put(Cluster(id: "c"))
       try transaction.put(manager)
@@ -146,6 +147,7 @@ final class DataCluster {
       let outcome = try update { try reconciler.run(services, placement: placement, in: &$0) }
       for (service, wakeAt) in outcome.done { agenda.wake(service, at: wakeAt) }
       if let error = outcome.failed.values.first { throw error }
+      if isOld { try replacePathsWithPins() }
     }
     throw DataViolation(.progress, "the control loops do not come to rest")
   }
@@ -246,9 +248,7 @@ final class DataCluster {
   /// Announces a reboot, as `ShutdownAnnouncement` does. The judge sees no outage, so it accepts no loss of data.
   func shutDown(_ number: Int) throws {
     let machine = machine(number)
-    guard machine.isConnected, view.supports(.operability), var node = view.node(machine.id) else {
-      throw Self.unreachable
-    }
+    guard machine.isConnected, var node = view.node(machine.id) else { throw Self.unreachable }
     node.orderedRestart = OrderedRestart(.reboot, orderedAt: now)
     try update { try $0.put(node) }
     for _ in 0..<3 { try tick() }
@@ -292,6 +292,7 @@ final class DataCluster {
     var old = backup.view
     old.index = view.index
     view = try Refounding(manager: "m1", runsContainers: false, now: now, backup: backup.time)(old)
+    try migrate()
     agenda = Agenda()
     agenda.begin(with: view.nodes, view.services)
     for machine in machines {
@@ -302,35 +303,5 @@ final class DataCluster {
     // The loops and the workers do not wait for the survey.
     try tick()
     try verify()
-  }
-
-  /// Strips what 0.2.0 does not store, and then does what the first leader of this version does.
-  func upgrade() throws {
-    for var volume in view.volumes {
-      volume.usedAt = nil
-      volume.lastUsers = []
-      view.set(volume)
-    }
-    for var task in view.tasks {
-      for index in task.volumes.indices {
-        task.volumes[index].boundAt = nil
-        task.volumes[index].note = nil
-      }
-      view.set(task)
-    }
-    for machine in machines {
-      machine.disk.copies = machine.disk.copies.map { VolumeCopy(dataID: $0.dataID, name: $0.name) }
-      machine.disk.notes = []
-    }
-    if var manager = view.node("m1") {
-      manager.description.featureLevel = .current
-      try update { try $0.put(manager) }
-    }
-    for name in StackAdoption.outdatedStacks(in: view) { try update { try StackRecords.syncStack(name, in: &$0) } }
-    for id in DataUpkeep.servicesToAdopt(in: view) { try update { try DataAdoption.adoptData(of: id, in: &$0) } }
-    for volume in view.volumes where volume.usedAt == nil && volume.hasData && volume.origin == nil {
-      try update { try DataAdoption.adoptCopy(volume.id, in: &$0) }
-    }
-    judge.isLenient = false
   }
 }

@@ -27,7 +27,7 @@ final class DataJudge {
   let machines: [ModelMachine]
   let shared: SharedJudge
   var account = DataAccount()
-  /// While 0.2.0 runs, the judge only takes notes.
+  /// While the data of 0.2.0 is made, the judge only takes notes.
   var isLenient = false
   /// All names under which each marker has been mounted.
   var names: [Marker: Set<DataName>] = [:]

@@ -8,32 +8,11 @@ import WarrenProto
 @testable import DataRules
 @testable import ManagerTestKit
 
-/// The table of bindings, and how it is built from the records of earlier releases.
+/// The table of bindings.
 @Suite struct BindingTests {
   let cluster: DataCluster
 
   init() throws { cluster = try DataCluster() }
-
-  private func claimed(on node: NodeID, by users: (service: String, slot: Int)...) -> ClusterVolume {
-    var record = ClusterVolume(id: VolumeID(node.rawValue), path: "/srv", on: node)
-    record.keys = nil
-    record.lastUsers = users.map { .init(service: $0.service, stack: "shop", slot: $0.slot) }
-    return record
-  }
-
-  @Test func aLegacyRecordOfADirectorySharedByTwoServicesIsAssignedToTheWholeStack() {
-    let records = [claimed(on: "n1", by: ("db", 1), ("job", 0)), claimed(on: "n2", by: ("db", 2))]
-    let bindings = DataBindings(records, nodes: [])
-    #expect(bindings.record("n1")?.allKeys == [.path("/srv", ofStack: "shop")])
-    #expect(bindings.record("n2")?.allKeys == [.path("/srv", ofService: "db", slot: 2)])
-  }
-
-  @Test func legacyDirectoryRecordsAreAssignedToEachServiceExceptAServiceListedInTwoRecords() {
-    let records = [claimed(on: "n1", by: ("db", 0), ("web", 0)), claimed(on: "n2", by: ("job", 0), ("web", 0))]
-    let bindings = DataBindings(records, nodes: [])
-    #expect(bindings.record("n1")?.allKeys == [.path("/srv", ofService: "db", slot: 1)])
-    #expect(bindings.record("n2")?.allKeys == [.path("/srv", ofService: "job", slot: 1)])
-  }
 
   @Test func theVersionCounterOfAVolumeBindingIncreasesEvenIfTheClockGoesBack() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))

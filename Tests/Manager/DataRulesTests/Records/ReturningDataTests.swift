@@ -124,8 +124,8 @@ import Testing
   @Test func aPathIsNotRecordedAsHavingDataOnTheNodeOfARemovedReplica() throws {
     try cluster.up(DataFile(DataService("db", .anonymous, replicas: 2), stack: nil))
     try cluster.up(DataFile(DataService("db", .path("/srv/db")), stack: nil))
-    let id = try cluster.find("db").id
-    try cluster.update { try DataAdoption.adoptData(of: id, in: &$0) }
+    try cluster.update { try $0.forgetMigrations() }
+    try cluster.migrate()
     #expect(cluster.records.filter { $0.isPath && $0.hasData }.map(\.nodeID) == cluster.nodes(of: "db"))
   }
 

@@ -25,9 +25,29 @@ import WarrenProto
     try site.deploy { $0.task.placement.constraints = ["node.id!=n2"] }
     try site.node("n3") {
       $0.roles = [.worker]
-      $0.description.featureLevel = .safeguards
+      $0.description.featureLevel = .outdated
     }
-    site.refuses("may not run on node n2 (node.id!=n2), node n3 has a version") { try site.enable() }
+    site.refuses("may not run on node n2 (node.id!=n2)") { try site.enable { $0.nodeID = "n2" } }
+    site.refuses("node n3 runs a release older") { try site.enable { $0.nodeID = "n3" } }
+    try site.enable()
+    #expect(site.group?.standbyNode == nil)
+  }
+
+  @Test func aVolumeOnAnOutdatedNodeGetsNoNewStandby() throws {
+    try site.node("n1") { $0.description.featureLevel = .outdated }
+    site.refuses("node n1 runs a release older") { try site.enable() }
+  }
+
+  @Test(arguments: [true, false]) func anOutdatedNodeKeepsItsStandbyAndItsLease(isPrimary: Bool) throws {
+    try site.enable { $0.failover = .auto }
+    let group = try #require(site.group)
+    let node = try #require(isPrimary ? group.primary : group.standbyNode)
+    try site.node(node) { $0.description.featureLevel = .outdated }
+    var transaction = StoreTransaction(base: site.view)
+    let muchLater = try #require(site.view.node(node)).meta.updatedAt + .seconds(86400)
+    try StandbyPlanner(now: muchLater) { _ in [] }.align(&transaction)
+    let kept = transaction.view.standbyGroups[group.id]
+    #expect(kept?.standbyNode == group.standbyNode && kept?.policy.failover == .auto)
   }
 
   @Test(arguments: ["host's network", "NET_ADMIN", "privileged", "/srv/logs", "global service"])
@@ -85,11 +105,11 @@ import WarrenProto
     #expect(site.group?.volumeIDs == ["rows", "wal"])
   }
 
-  @Test func aVolumeWithAStandbyCannotMoveToAnOutdatedNode() throws {
+  @Test(arguments: ["n1", "n3"] as [NodeID]) func aVolumeCannotMoveFromOrToAnOutdatedNode(node: NodeID) throws {
     let site = try StandbySite()
     try site.enable()
-    try site.node("n3") { $0.description.featureLevel = .volumes }
-    site.refuses("without standbys") {
+    try site.node(node) { $0.description.featureLevel = .outdated }
+    site.refuses("node \(node) runs a release older") {
       _ = try VolumeMovePlan(moving: try site.view.findVolume("rows"), to: site.view.node("n3"), in: site.view)
     }
   }

@@ -62,7 +62,6 @@ import Testing
     var view = StoreView()
     var cluster = Cluster(id: "c")
     cluster.range = ClusterRange.defaults[0]
-    cluster.featureLevel = .current
     var network = ClusterNetwork(id: "a", name: "A")
     network.isInternal = true
     var setup = StoreTransaction(base: view)
@@ -97,7 +96,7 @@ import Testing
       }
       let expected = Self.expected(in: view, reach: reach)
       #expect(Set(records.values) == expected)
-      #expect(Set(NetworkProjection.records(visibleIn: session.networks!, reach: reach, in: view)) == expected)
+      #expect(Set(NetworkProjection.records(visibleIn: session.networks, reach: reach, in: view)) == expected)
     }
   }
 }

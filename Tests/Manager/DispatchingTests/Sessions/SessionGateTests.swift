@@ -1,5 +1,6 @@
 import ClusterModel
 import SwiftProtobuf
+import TestKit
 import Testing
 import WarrenAPI
 import WarrenProto

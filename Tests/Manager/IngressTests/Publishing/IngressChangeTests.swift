@@ -72,14 +72,6 @@ import WarrenProto
     }
   }
 
-  @Test func theIngressAndHostNamesAreRefusedWhileAManagerIsTooOld() throws {
-    var fixture = try StackFixture()
-    try fixture.setManager(level: .safeguards)
-    let enabling = #expect(throws: WarrenError.self) { try fixture.enableIngress() }
-    let publishing = #expect(throws: WarrenError.self) { try fixture.publish(StackFixture.published("a", "a.test")) }
-    #expect(enabling?.reason == .managersTooOld && publishing?.reason == .managersTooOld)
-  }
-
   @Test(arguments: [true, false]) func enablingTheIngressIsRefusedIfAServicePublishesPort443(isMesh: Bool) throws {
     var fixture = try StackFixture()
     var port = PublishedPort(hostPort: 443, containerPort: 443)

@@ -151,6 +151,20 @@ import Testing
     #expect(projection.records(of: "n2", in: fixture.view).isEmpty)
   }
 
+  @Test func anOutdatedNodeKeepsItsIngressRecords() throws {
+    var fixture = try enabled()
+    try fixture.addWorker("n2")
+    try fixture.publish(StackFixture.published("a", "x.test:80"))
+    func records(_ fixture: StackFixture) -> [IngressRecord] {
+      IngressProjection(fixture.view, sealer: fixture.sealer).records(of: "n2", in: fixture.view)
+    }
+    let before = records(fixture)
+    var node = try #require(fixture.view.node("n2"))
+    node.description.featureLevel = .outdated
+    try fixture.cluster.update { try $0.put(node) }
+    #expect(before.contains(.peers) && records(fixture) == before)
+  }
+
   @Test func publishedServicesAndRoutesAreVisibleOnlyToTheProxy() throws {
     var fixture = try enabled()
     let guest = try StackFixture.published("guest", "y.test:80") {

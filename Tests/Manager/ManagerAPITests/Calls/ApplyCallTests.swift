@@ -9,43 +9,35 @@ import WarrenProto
 @testable import Stacks
 
 @Suite(.timeLimit(.minutes(10))) struct ApplyCallTests {
-  private static func request(_ changes: [(ServiceSpec, UInt64)], id: String = "", dryRun: Bool = false)
+  private static func request(_ specs: [ServiceSpec], id: String = "", dryRun: Bool = false)
     -> Warren_V1_ApplyServicesRequest
   {
     .with {
-      $0.changes = changes.map { spec, version in
-        .with {
-          $0.spec = spec.wire
-          $0.version = version
-        }
-      }
+      $0.intent.services = specs.map { spec in .with { $0.spec = spec.wire } }
       $0.requestID = id
       $0.dryRun = dryRun
     }
   }
 
-  private static func apply(_ client: WarrenClient, _ changes: [(ServiceSpec, UInt64)]) async throws -> [ClusterService]
-  {
-    try await client.call { try await $0.applyServices(request(changes)) }.services.map { try ClusterService(wire: $0) }
+  private static func apply(_ client: WarrenClient, _ specs: [ServiceSpec]) async throws -> [ClusterService] {
+    try await client.call { try await $0.applyServices(request(specs)) }.services.map { try ClusterService(wire: $0) }
   }
 
   @Test func applyingSeveralServicesIsOneTransaction() async throws {
     try await APIFixture.run { fixture in
       let before = fixture.log.count
       let made = try await Self.apply(
-        fixture.client, [(APIFixture.spec("web", replicas: 2), 0), (APIFixture.spec("db"), 0)])
+        fixture.client, [APIFixture.spec("web", replicas: 2), APIFixture.spec("db")])
       try #require(made.map(\.spec.name) == ["web", "db"] && fixture.log.count == before + 1)
       #expect(Set(made.map(\.meta.version)).count == 1)
 
       var web = made[0].spec
       web.task.container.image = "nginx:2"
-      let changed = try await Self.apply(
-        fixture.client,
-        [(web, made[0].meta.version), (made[1].spec, made[1].meta.version), (APIFixture.spec("cache"), 0)])
+      let changed = try await Self.apply(fixture.client, [web, made[1].spec, APIFixture.spec("cache")])
       try #require(changed.map(\.revision) == [2, 1, 1] && changed[0].rollout?.state == .running)
       #expect(changed[1].meta.version == made[1].meta.version, "what is so already is not written")
       #expect(fixture.log.count == before + 2)
-      let same = try await Self.apply(fixture.client, changed.map { ($0.spec, $0.meta.version) })
+      let same = try await Self.apply(fixture.client, changed.map(\.spec))
       #expect(same.map(\.meta.version) == changed.map(\.meta.version))
     }
   }
@@ -58,13 +50,13 @@ import WarrenProto
       global.mode = .global
       let agent = try await client.createService(global)
       let before = (fixture.log.count, fixture.store.view)
-      func refuses(_ code: WarrenError.Code, _ part: String, _ changes: [(ServiceSpec, UInt64)]) async {
-        let refusal = await failure { _ = try await Self.apply(client, changes) }
+      func refuses(_ code: WarrenError.Code, _ part: String, _ specs: [ServiceSpec]) async {
+        let refusal = await failure { _ = try await Self.apply(client, specs) }
         #expect(
           refusal?.code == code && refusal?.message.contains(part) == true, "\(part): \(refusal?.message ?? "accepted")"
         )
       }
-      let new = (APIFixture.spec("new"), UInt64(0))
+      let new = APIFixture.spec("new")
       var bad = APIFixture.spec("bad")
       bad.task.container.image = ""
       var moded = agent.spec
@@ -76,22 +68,16 @@ import WarrenProto
       var itself = APIFixture.spec("self")
       itself.startsAfter = ["Self"]
       await refuses(.invalidArgument, "no service is given", [])
-      await refuses(.invalidArgument, "service \"bad\": the image is missing", [new, (bad, 0)])
-      await refuses(.invalidArgument, "service NEW is given twice", [new, (APIFixture.spec("NEW"), 0)])
-      await refuses(.conflict, "service web was created by someone else", [new, (web.spec, 0)])
-      await refuses(.conflict, "not \(web.meta.version + 1)", [new, (web.spec, web.meta.version + 1)])
-      await refuses(.conflict, "service gone was deleted", [new, (APIFixture.spec("gone"), 7)])
-      await refuses(.invalidArgument, "mode of service agent cannot be changed", [new, (moded, agent.meta.version)])
-      await refuses(.invalidArgument, "each would wait for the next", [new, (ring, 0), (ring2, 0)])
-      await refuses(.invalidArgument, "cannot wait for itself", [new, (itself, 0)])
-      await refuses(.invalidArgument, "exceed the", (0...Deploy.mostServices).map { (APIFixture.spec("s\($0)"), 0) })
+      await refuses(.invalidArgument, "service \"bad\": the image is missing", [new, bad])
+      await refuses(.invalidArgument, "service NEW is given twice", [new, APIFixture.spec("NEW")])
+      await refuses(.invalidArgument, "mode of service agent cannot be changed", [new, moded])
+      await refuses(.invalidArgument, "each would wait for the next", [new, ring, ring2])
+      await refuses(.invalidArgument, "cannot wait for itself", [new, itself])
+      await refuses(.invalidArgument, "exceed the", (0...Deploy.mostServices).map { APIFixture.spec("s\($0)") })
       #expect(fixture.log.count == before.0 && fixture.store.view == before.1)
 
       _ = try await client.deleteService("web")
-      await refuses(.alreadyExists, "it is being deleted", [new, (web.spec, 0)])
-      await refuses(
-        .failedPrecondition, "is being deleted",
-        [new, (web.spec, fixture.store.view.service(named: "web")?.meta.version ?? 0)])
+      await refuses(.failedPrecondition, "is being deleted", [new, web.spec])
       #expect(fixture.store.view.service(named: "new") == nil)
     }
   }
@@ -115,7 +101,7 @@ import WarrenProto
 
   @Test func aRetriedApplyIsAnsweredWithoutRunningAgain() async throws {
     try await APIFixture.run { fixture in
-      let request = Self.request([(APIFixture.spec("web"), 0), (APIFixture.spec("db"), 0)], id: "once")
+      let request = Self.request([APIFixture.spec("web"), APIFixture.spec("db")], id: "once")
       let stub = fixture.client.stub
       let first = try await stub.applyServices(request).services
       let second = try await stub.applyServices(request).services
@@ -132,13 +118,30 @@ import WarrenProto
       let before = (fixture.log.count, fixture.store.view)
       var changed = web.spec
       changed.task.container.image = "nginx:2"
-      let request = Self.request([(changed, web.meta.version), (APIFixture.spec("db"), 0)], id: "dry", dryRun: true)
+      let request = Self.request([changed, APIFixture.spec("db")], id: "dry", dryRun: true)
       let services = try await fixture.client.stub.applyServices(request).services
       #expect(services.map(\.revision) == [2, 1] && services.map(\.spec.name) == ["web", "db"])
       #expect(fixture.log.count == before.0 && fixture.store.view == before.1)
-      let stale = Self.request([(changed, web.meta.version + 1)], dryRun: true)
-      #expect(
-        await failure { try await fixture.client.call { _ = try await $0.applyServices(stale) } }?.code == .conflict)
+    }
+  }
+
+  @Test func changesWithoutAnIntentAreAcceptedOnlyFromTheRestartOfThePreviousRelease() async throws {
+    try await APIFixture.run { fixture in
+      let web = try await fixture.client.createService(APIFixture.spec("web"))
+      func send(version: UInt64, inactive: [String]) async -> WarrenError? {
+        let request = Warren_V1_ApplyServicesRequest.with {
+          $0.changes = [.with { $0.spec = web.spec.wire }]
+          $0.changes[0].spec.task.container.image = "nginx:2"
+          $0.changes[0].version = version
+          $0.inactiveServices = inactive
+        }
+        return await failure { _ = try await fixture.client.call { try await $0.applyServices(request) } }
+      }
+      #expect(await send(version: web.meta.version, inactive: [])?.message.contains("upgrade it") == true)
+      #expect(await send(version: 0, inactive: ["web"])?.code == .conflict)
+      #expect(await send(version: web.meta.version + 1, inactive: ["web"])?.code == .conflict)
+      #expect(await send(version: web.meta.version, inactive: ["web"]) == nil)
+      #expect(fixture.store.view.service(web.id)?.revision == 2)
     }
   }
 

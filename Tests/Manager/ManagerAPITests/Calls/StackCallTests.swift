@@ -17,6 +17,8 @@ import WarrenProto
   ) async throws -> Warren_V1_ApplyServicesResponse {
     let services = names.map { StackFixture.service($0, image: image) { $0.mode = .replicated(replicas: 0) } }
     var request = StackFixture.request(.init(services: services, volumes: ["files"]), prunes: prunes, in: fixture.view)
+    request.intent.services = request.changes
+    request.changes = []
     request.requestID = id
     return try await fixture.client.call { [request] in try await $0.applyServices(request) }
   }

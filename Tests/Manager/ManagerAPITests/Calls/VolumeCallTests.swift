@@ -34,15 +34,6 @@ extension VolumeFixture {
     request.end = isWhole
     return try await client.stream { [request] in try await $0.importVolume { try await $0.write(request) } }.notes
   }
-
-  fileprivate func move(to node: String) async throws -> [String] {
-    var request = Warren_V1_MoveVolumeRequest()
-    request.id = "data"
-    request.nodeID = node
-    return try await client.stream { [request] stub in
-      try await stub.moveVolume(request) { try await $0.messages.reduce([]) { $0 + [$1.step] } }
-    }
-  }
 }
 
 @Suite(.timeLimit(.minutes(10))) struct VolumeCallTests {
@@ -113,21 +104,20 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theLegacyMoveVolumeCallStoresNoOperation() async throws {
-    try await VolumeFixture.run { fixture in
-      let steps = try await fixture.move(to: "n2")
-      #expect(steps == ["stopping", "copying data", "verifying data", "done"])
-      #expect(try fixture.place() == "n2: rows" && fixture.allContents == ["rows"] && fixture.view.operations.isEmpty)
-    }
-  }
-
-  @Test func theLegacyMoveVolumeCallIsUndoneWhenItIsCancelled() async throws {
-    try await VolumeFixture.run { fixture in
-      fixture.disks.change { $0.held = "checksum" }
-      let call = Task { try await fixture.move(to: "n2") }
-      try await fixture.disks.awaitHeldCall()
-      call.cancel()
-      try await eventually("the undo") { try fixture.place() == "n1: rows" && fixture.allContents == ["rows"] }
+  @Test func callsThatWouldStopOrLoseDataOnAnOutdatedNodeAreRefusedFirst() async throws {
+    try await VolumeFixture.runLeading { fixture in
+      try await fixture.store.update { transaction in
+        var node = try transaction.view.findNode("n1")
+        node.description.featureLevel = .outdated
+        try transaction.put(node)
+      }
+      let refusals = [
+        await failure { try await fixture.importArchive("data", "new", replace: true) },
+        await failure { _ = try await fixture.export(stop: true) },
+        await failure { _ = try await fixture.client.call { try await $0.deleteVolume(.with { $0.id = "data" }) } },
+      ]
+      #expect(refusals.allSatisfy { $0?.message.contains("node n1 runs a release older") == true })
+      #expect(try fixture.place() == "n1: rows" && fixture.view.operations.isEmpty)
     }
   }
 }

@@ -170,29 +170,12 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aVolumeCanBeDeletedButNotUndeletedOrImportedWhileAManagerIsOutdated() async throws {
-    try await VolumeFixture.runLeading { fixture in
-      try await fixture.store.update { transaction in
-        var manager = PlanFixture.node("m2")
-        manager.roles = [.manager]
-        manager.description.featureLevel = .availability
-        try transaction.put(manager)
-        try transaction.put(Cluster(id: "c1"))
-      }
-      #expect(try await fixture.deleteData().trashID == "id-data")
-      #expect(await failure { try await fixture.undelete() }?.reason == .managersTooOld)
-      #expect(await failure { try await fixture.importArchive("other", "new") }?.reason == .managersTooOld)
-      #expect(fixture.view.operations.isEmpty && fixture.allContents.isEmpty && fixture.trash == ["rows"])
-    }
-  }
-
-  @Test func volumeImportsAreHiddenFromOldClientsAndPushNoOtherOperationOutOfTheHistory() async throws {
+  @Test func volumeImportsPushNoOtherOperationOutOfTheHistory() async throws {
     try await VolumeFixture.runLeading { fixture in
       let move = try await fixture.client.startMove(ofVolume: "data", to: "n1", .defaults).id
       for number in 0..<Operations.mostFinished + 3 { try await fixture.importArchive("v\(number)", "new") }
-      let old = try await fixture.client.call { try await $0.listOperations(.init()) }
-      #expect(old.operations.map(\.id) == [move])
-      #expect(try await fixture.client.allOperations(.defaults).count == Operations.mostFinished + 2)
+      let listed = try await fixture.client.allOperations(.defaults).map(\.id)
+      #expect(listed.contains(move) && listed.count == Operations.mostFinished + 2)
     }
   }
 }

@@ -7,12 +7,11 @@ import Testing
   private let first = ImageRecord(reference: "web:1", digests: ["a"], archiveBytes: 1)
   private let second = ImageRecord(reference: "web:1", digests: ["b"], archiveBytes: 1)
 
-  private func cluster(managerLevel: FeatureLevel = .current) throws -> StoreTransaction {
+  private func cluster() throws -> StoreTransaction {
     var transaction = StoreTransaction(base: StoreView())
     for name in ["m1", "w1", "w2", "w3"] {
       var node = ClusterNode(id: NodeID(name), roles: [.worker], description: NodeDescription(hostname: name))
       node.memberID = name == "m1" ? 1 : 0
-      node.description.featureLevel = name == "m1" ? managerLevel : .stacks
       try transaction.put(node)
     }
     return transaction
@@ -22,11 +21,8 @@ import Testing
     view.imageSources(view.images[first.id], for: "w3").map(\.rawValue).sorted()
   }
 
-  @Test func anImageWithNoStoredRecordIsCopiedFromWorkersOnlyWhileAManagerIsOutdated() throws {
-    let upgraded = try cluster().view
-    let mixed = try cluster(managerLevel: .stacks).view
-    #expect(sources(upgraded) == ["m1"])
-    #expect(sources(mixed) == ["m1", "w1", "w2"])
+  @Test func anImageWithNoStoredRecordIsCopiedOnlyFromManagers() throws {
+    #expect(sources(try cluster().view) == ["m1"])
   }
 
   @Test func anImageIsCopiedOnlyFromNodesThatHaveItsLatestContent() throws {

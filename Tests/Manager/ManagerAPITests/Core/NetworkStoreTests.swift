@@ -18,12 +18,10 @@ import Testing
     transaction = StoreTransaction(base: view)
   }
 
-  private mutating func addNode(
-    _ id: NodeID, _ role: ClusterNode.Role = .worker, routes: [String] = [], level: FeatureLevel = .current
-  ) throws {
+  private mutating func addNode(_ id: NodeID, _ role: ClusterNode.Role = .worker, routes: [String] = []) throws {
     var node =
       view.node(id) ?? ClusterNode(id: id, roles: [role, .worker], description: NodeDescription(hostname: id.rawValue))
-    (node.state, node.description.featureLevel) = (.ready, level)
+    node.state = .ready
     node.description.underlay = Underlay(publicKey: Array(id.rawValue.utf8))
     node.description.underlay?.routes = try routes.map { try IPv4Subnet($0) }
     try transaction.put(node)
@@ -46,18 +44,16 @@ import Testing
     return service
   }
 
-  @Test mutating func existingTasksGetAddressesOnceAllManagersSupportNetworks() throws {
-    try addNode("m1", .manager, level: .base)
-    try addNode("w1")
+  /// A cluster that 0.1.0 stored has no range, and its nodes have reported no underlay.
+  @Test mutating func aClusterWithoutARangeGetsOneAndItsExistingTasksGetAddresses() throws {
+    try transaction.put(PlanFixture.node("w1"))
     try addService("web", replicas: 2)
-    #expect(
-      view.cluster?.range == nil && view.cluster?.featureLevel == .base && view.tasks.allSatisfy { $0.address == nil })
-    #expect(AddressRules.networkProblem(of: view.node("w1")!, in: view)?.contains("upgrade m1") == true)
+    #expect(view.cluster?.range == nil && view.tasks.allSatisfy { $0.isPlaced && $0.address == nil })
     try addNode("m1", .manager)
+    try addNode("w1")
     _ = try AddressRules.assignAddresses(services: ["web"], in: &transaction)
-    #expect(
-      view.cluster?.featureLevel == .networks && view.tasks.allSatisfy { $0.address != nil }
-        && view.service("web")?.virtualIP != nil)
+    #expect(view.cluster?.range != nil && view.tasks.allSatisfy { $0.address != nil })
+    #expect(view.service("web")?.virtualIP != nil)
     #expect(view.node("m1")?.relayLane == 1 && view.node("w1")?.relayLane == nil)
   }
 

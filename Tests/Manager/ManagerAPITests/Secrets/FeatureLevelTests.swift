@@ -5,28 +5,20 @@ import WarrenProto
 
 @testable import ClusterStore
 @testable import ManagerTestKit
-@testable import Orchestration
 
 @Suite(.timeLimit(.minutes(10))) struct FeatureLevelTests {
-  @Test func aNewFeatureIsNotStoredUntilEveryManagerSupportsIt() async throws {
+  @Test func theLevelRisesOnlyOnceEveryManagerHasIt() async throws {
     try await SecretFixture.run { fixture in
-      for id: NodeID in ["m2", "m3"] { try await fixture.putNode(id, .manager, level: .base) }
-      try await fixture.putNode("w1", .worker, level: .base)
-      let index = fixture.store.view.index
-      #expect(await failure { try await fixture.create("db", "x") }?.message.contains("upgrade m2, m3, then") == true)
-      // The same holds for what a leader writes by itself.
-      let task = ClusterTask(
-        id: "t", serviceID: "s", serviceName: "s", slot: 1, revision: 1,
-        spec: SecretFixture.spec("s", secret: "db").task)
-      #expect(await failure { try await fixture.store.update { try $0.put(task) } }?.code == .failedPrecondition)
-      #expect(fixture.store.view.index == index)
+      for id: NodeID in ["m2", "m3"] { try await fixture.putNode(id, .manager, level: .previous) }
+      try await fixture.putNode("w1", .worker, level: .outdated)
+      @Sendable func raise() async throws { try await fixture.store.update { try $0.raiseFeatureLevel(to: .current) } }
+      #expect(await failure(raise)?.message.contains("upgrade m2, m3, then") == true)
 
       for id: NodeID in ["m2", "m3"] { try await fixture.putNode(id, .manager) }
-      #expect(fixture.store.view.cluster?.featureLevel == .base, "a downgrade is possible until a feature is used")
-      try await fixture.store.update { try $0.put(ClusterSecret(id: "s", name: "other")) }
-      #expect(fixture.store.view.cluster?.featureLevel == .secrets)
       try await fixture.create("db", "x")
-      #expect(fixture.store.view.cluster?.featureLevel == .verification, "a call leaves an audit record")
+      #expect(fixture.store.view.cluster?.featureLevel == .previous, "a downgrade is possible until a feature is used")
+      try await raise()
+      #expect(fixture.store.view.cluster?.featureLevel == .current)
     }
   }
 
@@ -34,8 +26,8 @@ import WarrenProto
     try await SecretFixture.run { fixture in
       try await fixture.putNode("m2", .manager)
       var raise = StoreTransaction(base: fixture.store.view)
-      try raise.put(ClusterSecret(id: "s", name: "db"))
-      try await fixture.putNode("m2", .manager, level: .base)
+      try raise.raiseFeatureLevel(to: .current)
+      try await fixture.putNode("m2", .manager, level: .previous)
       var view = fixture.store.view
       #expect(throws: StoreRejection.self) { try view.apply(raise.command(at: .epoch), index: view.index + 1) }
     }
@@ -43,13 +35,12 @@ import WarrenProto
 
   @Test func aNodeBelowTheClustersFeatureLevelCannotBePromoted() async throws {
     try await SecretFixture.run { fixture in
-      try await fixture.putNode("w1", .worker, level: .base)
-      try await fixture.create("db", "x")
+      try await fixture.putNode("w1", .worker, level: .outdated)
       @Sendable func promote() async throws {
         _ = try await fixture.client.call { try await $0.changeNodeRole(.with { ($0.id, $0.role) = ("w1", .manager) }) }
       }
       #expect(await failure(promote)?.message.contains("upgrade Warren on w1") == true)
-      try await fixture.putNode("w1", .worker)
+      try await fixture.putNode("w1", .worker, level: .previous)
       try await promote()
       #expect(fixture.store.view.node("w1")?.roles.contains(.manager) == true)
     }
@@ -57,29 +48,31 @@ import WarrenProto
 
   @Test func aSnapshotThatRequiresANewerFeatureLevelIsRefused() async throws {
     try await SecretFixture.run { fixture in
-      func snapshot() throws -> Warren_V1_StoreSnapshot {
-        try .init(serializedBytes: fixture.store.view.encodeSnapshot())
-      }
-      #expect(try snapshot().format == 1)
-      try await fixture.store.update { try $0.put(ClusterSecret(id: "s", name: "db")) }
-      var newer = try snapshot()
-      #expect(newer.format == 2)
+      var newer = try Warren_V1_StoreSnapshot(serializedBytes: fixture.store.view.encodeSnapshot())
+      #expect(newer.format == 1 + FeatureLevel.previous.rawValue)
       newer.cluster.featureLevel = FeatureLevel.current.rawValue + 1
       #expect(throws: WarrenError.self) { try StoreView(snapshot: newer.serializedBytes(), index: newer.index) }
     }
   }
 
-  @Test func aTaskIsPlacedOnlyOnAWorkerThatSupportsItsFeatures() {
-    var nodes = (["n1", "n2"] as [NodeID]).map { PlanFixture.node($0) }
-    for index in nodes.indices { nodes[index].description.featureLevel = .base }
-    let task = ClusterTask(
-      id: "t", serviceID: "s", serviceName: "s", slot: 1, revision: 1, spec: SecretFixture.spec("s", secret: "db").task)
-    let pending = Scheduler.schedule([task], nodes: nodes, now: .epoch)
-    #expect(pending.map(\.nodeID) == [nil])
-    #expect(
-      pending.first?.status.message
-        == "2 nodes: version too old for secrets, configs and registry logins (upgrade n1, n2)")
-    nodes[1].description.featureLevel = .secrets
-    #expect(Scheduler.schedule(pending, nodes: nodes, now: .epoch).map(\.nodeID) == ["n2"])
+  @Test func anOutdatedManagerStopsAllWritesButItsRemoval() async throws {
+    try await SecretFixture.run { fixture in
+      try await fixture.putNode("m2", .manager, level: .outdated)
+      try await fixture.putNode("w1", .worker)
+      try await fixture.store.update { transaction in
+        var cluster = try #require(transaction.view.cluster)
+        cluster.lastMigration = 0
+        try transaction.put(cluster)
+      }
+      @Sendable func remove(_ id: String) async throws {
+        _ = try await fixture.client.call { try await $0.removeNode(.with { ($0.id, $0.force) = (id, true) }) }
+      }
+      let index = fixture.store.view.index
+      #expect(await failure { try await fixture.create("db", "x") }?.message.contains("upgrade and start m2") == true)
+      #expect(await failure { try await remove("w1") }?.reason == .managersTooOld)
+      #expect(fixture.store.view.index == index)
+      try await remove("m2")
+      #expect(fixture.store.view.node("m2") == nil)
+    }
   }
 }

@@ -66,15 +66,4 @@ import WarrenAPI
       #expect(try await worker.next()?.secrets.removed == logins.map(\.id))
     }
   }
-
-  @Test func aWorkerTooOldForSecretsGetsNeitherTheTaskNorItsSecret() async throws {
-    try await SecretFixture.run { fixture in
-      try await fixture.create("db", "one")
-      let service = try await fixture.client.createService(SecretFixture.spec("web", secret: "db"))
-      try await fixture.putNode("n1", .worker, level: .base)
-      try await Self.place("t", service.spec.task, on: "n1", fixture)
-      let state = NodeState(of: "n1", in: fixture.store.view)
-      #expect(state.tasks.isEmpty && state.secrets.isEmpty)
-    }
-  }
 }

@@ -103,37 +103,22 @@ import WarrenProto
     }
   }
 
-  @Test func anOlderWorkerReceivesVolumeCredentialsInlineRatherThanAsSecrets() async throws {
+  @Test func aNodeReceivesCredentialsAsASecretOnceAMigrationHasSealedThem() async throws {
     try await Self.withDispatcher { fixture, dispatcher in
-      _ = try await Self.create(fixture)
-      try await Self.place("first", on: "old", fixture)
-      var node = PlanFixture.node("old")
-      node.description.featureLevel = .operations
-      var assignments = try await dispatcher.openSession(node: node).makeAsyncIterator()
-      let complete = try await assignments.next()
-      try await Self.place("second", on: "old", fixture)
-      for assignment in [complete, try await assignments.next()] {
-        #expect(assignment?.tasks.updated.flatMap(\.volumes).map(\.options) == [Self.options()])
-        #expect(assignment?.secrets.isEmpty == true)
+      try await fixture.store.update { transaction in
+        var volume = ClusterVolume(id: "docs", name: "docs")
+        volume.options = Self.options()
+        try transaction.put(volume)
       }
-    }
-  }
-
-  @Test func theLeaderEncryptsVolumeCredentialsOnceEveryManagerSupportsTheEncryption() async throws {
-    try await Self.withDispatcher { fixture, dispatcher in
-      try await fixture.putNode("m2", .manager, level: .operations)
-      _ = try await Self.create(fixture)
       try await Self.place("t", on: "n1", fixture)
       var worker = try await FakeWorker("n1", dispatcher)
       let before = try #require(try await worker.next()?.tasks.updated.first)
-      let sealing = CredentialSealing(
-        loops: LoopContext(store: fixture.store, logger: APIFixture.logger), sealer: fixture.sealer)
-      try await sealing.sealAll()
-      #expect(try fixture.store.view.findVolume("docs").options == Self.options())
-
-      let running = Task { await sealing.run() }
-      defer { running.cancel() }
-      try await fixture.putNode("m2", .manager)
+      try await fixture.store.update { try $0.put(fixture.sealer.sealed($0.view.findVolume("docs"), in: $0.view)) }
+      try await fixture.store.update { transaction in
+        var task = try #require(transaction.view.task("t"))
+        task.removeCredentials()
+        try transaction.put(task)
+      }
       var secrets: [NodeSecret] = []
       while worker.tasks["t"]?.sealedVolumes.isEmpty == true {
         secrets += try #require(try await worker.next()).secrets.updated

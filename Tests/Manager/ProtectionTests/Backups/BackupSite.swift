@@ -38,6 +38,7 @@ struct BackupSite {
       guard !mount.readOnly, !isPath || mount.dataPath != nil else { continue }
       var record = view.volume(VolumeID(parts[0])) ?? ClusterVolume(id: VolumeID(parts[0]), name: parts[0])
       record.path = isPath ? parts[0] : ""
+      record.keys = isPath ? [.path(parts[0], ofStack: "shop"): .epoch] : nil
       record.nodeID = "n1"
       record.hasData = true
       record.lastUsers.append(.init(service: spec.name, stack: "shop"))
@@ -52,6 +53,12 @@ struct BackupSite {
     task.paths = bindings.filter { !$0.path.isEmpty }
     view.set(ClusterService(id: ServiceID(key), spec: spec))
     view.set(task)
+  }
+
+  mutating func outdate(_ id: NodeID) {
+    var node = PlanFixture.node(id)
+    node.description.featureLevel = .outdated
+    view.set(node)
   }
 
   var listing: RestoreSources.Listing { .init(snapshots: snapshots, read: [destination.id]) }

@@ -5,6 +5,7 @@ import Testing
 @testable import ClusterStore
 @testable import Conditions
 @testable import ManagerCore
+@testable import ManagerTestKit
 @testable import Protection
 
 @Suite struct BackupStoreTests {
@@ -113,15 +114,15 @@ import Testing
     #expect(covered == ["media"])
   }
 
-  @Test mutating func onlyUpToDateNodesWithDataGetTheBackupPassword() throws {
+  @Test mutating func onlyNodesWithDataGetTheBackupPasswordAndAnOutdatedNodeKeepsItsPlan() throws {
     run("db", ["rows"])
     let plan = try #require(BackupPlans.backupPlans(of: "n1", sealer: sealer, in: view).first)
     #expect(plan.access.password == "node" && plan.destination.sealedCredentials.isEmpty)
     #expect(BackupPlans.backupPlans(of: "n2", sealer: sealer, in: view).isEmpty)
     var old = try #require(view.node("n1"))
-    old.description.featureLevel = .commands
+    old.description.featureLevel = .outdated
     view.set(old)
-    #expect(BackupPlans.backupPlans(of: "n1", sealer: sealer, in: view).isEmpty)
+    #expect(BackupPlans.backupPlans(of: "n1", sealer: sealer, in: view) == [plan])
   }
 
   @Test mutating func aBackupIsOverdueSixHoursAfterItsScheduledTime() {

@@ -124,4 +124,18 @@ import Testing
     site.run("web", ["/srv/media:/media"]) { $0.backups = ["*": policy] }
     #expect(BackupCoverage(site.view).covered(by: site.destination).map(\.item.volume.name) == ["rows"])
   }
+
+  @Test mutating func aDrillOrRehearsalIsRefusedUnlessItsCopyCanAvoidAnOutdatedNode() throws {
+    site.outdate("n1")
+    for plan in [try plan(), try DrillPlan(rehearsing: "shop", as: "drill-1", in: site.view)] {
+      let error = #expect(throws: WarrenError.self) { try plan.requireCurrentNodes() }
+      #expect(error?.message.contains("node n1 runs a release older") == true)
+    }
+    site.run("web")
+    let spec = try #require(site.view.task("web")).spec
+    var second = ClusterTask(id: "web2", serviceID: "web", serviceName: "shop_web", slot: 2, revision: 1, spec: spec)
+    second.nodeID = "n2"
+    site.view.set(second)
+    #expect(try plan().services.first { $0.original.id == "web" }?.node == "n2")
+  }
 }

@@ -157,8 +157,7 @@ import WarrenProto
     #expect(other.remarks.map(\.kind) == [.overwritten])
   }
 
-  @Test mutating func switchingFromSwarmToComposeDefaultsWarnsOnceAndOlderClientsGetNoWarning() throws {
-    let swarm = file
+  @Test mutating func switchingFromSwarmToComposeDefaultsWarnsOnce() throws {
     try deploy()
     file.services[0].task.container.options.keepsFiles = true
     file.services[0].task.container.allowNewPrivileges = true
@@ -169,8 +168,7 @@ import WarrenProto
       #expect(changed.first?.text.contains(words) == true)
     }
     let again = try deploy()
-    let fromOlderClient = try fixture.deploy(swarm).findings
-    #expect(again.isEmpty && fromOlderClient.isEmpty)
+    #expect(again.isEmpty)
   }
 
   @Test mutating func aFinishedJobOfTheSecondReleaseDoesNotRunAgainForTodaysDefaults() throws {

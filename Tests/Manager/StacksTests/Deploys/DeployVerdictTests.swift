@@ -230,7 +230,7 @@ import WarrenProto
     #expect(failure.message.hasPrefix("the update of db is paused") && failure.message.hasSuffix(advice))
     #expect(failure.name == "db.1" && failure.lastLines == ["no password"])
     watch = nil
-    #expect(outcome == "waits", "an older client judges the rollout itself")
+    #expect(outcome == "waits", "without a watch, no rollout is judged")
   }
 
   @Test mutating func waitingForARolloutFailsIfANewerRolloutReplacesIt() throws {

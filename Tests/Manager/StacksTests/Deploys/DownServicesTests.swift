@@ -87,10 +87,4 @@ import Testing
     try fixture.delete()
     #expect(try fixture.stack().downServices.isEmpty && fixture.view.stackDeploys.isEmpty)
   }
-
-  @Test mutating func aClusterWithAnOlderManagerRemembersNothing() throws {
-    try fixture.setManager(level: .operability)
-    try down()
-    #expect(try fixture.stack().downServices.isEmpty && fixture.view.stackDeploys.isEmpty)
-  }
 }

@@ -145,13 +145,4 @@ import Testing
     try fixture.delete()
     #expect(fixture.view.services.isEmpty && !hasStartedSecondRelease)
   }
-
-  @Test mutating func aMigrationThatFailedUnderAnOlderWarrenStillHoldsBackTheNewVersion() throws {
-    try fixture.setManager(level: .stacks)
-    try failSecondRelease()
-    try fixture.setManager(level: .current)
-    try fixture.settle()
-    try fixture.rollBackService("migrate")
-    #expect(!hasStartedSecondRelease)
-  }
 }

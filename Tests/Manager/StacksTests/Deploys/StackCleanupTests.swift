@@ -120,13 +120,21 @@ import Testing
     #expect(try fixture.secret(of: "db") == "one")
   }
 
-  @Test mutating func aPruneFromAnOldClientDeletesOnlyServices() throws {
+  @Test mutating func aPruneWithoutAStackIsRefused() throws {
     var request = fixture.request(web, prunes: true)
     request.stack = ""
-    #expect(try fixture.commit(request).operation == nil)
-    try fixture.settle()
-    #expect(view.service(named: "db") == nil && view.secrets.count == 1)
-    #expect(try fixture.stack().deploys == [1, 2])
+    #expect(#expect(throws: WarrenError.self) { try fixture.commit(request) }?.code == .invalidArgument)
+  }
+
+  @Test mutating func deletingAStackKeepsTheRecordOfAVolumeOnAnOutdatedNode() throws {
+    try fixture.cluster.update { transaction in
+      var node = try #require(transaction.view.node("n1"))
+      node.description.featureLevel = .outdated
+      try transaction.put(node)
+    }
+    let id = try fixture.delete(withVolumes: true).id
+    #expect(view.services.isEmpty && view.volume(named: "data") != nil)
+    #expect(view.operation(id)?.findings.summary.contains("kept volume data") == true)
   }
 
   @Test mutating func aRestoredClusterDoesNotResumeAStackDeletion() throws {

@@ -33,25 +33,6 @@ import Testing
     #expect(fixture.view.index == index)
   }
 
-  @Test mutating func anUpgradeBuildsAStackRecordFromLabelsWithoutChangingServicesOrTasks() throws {
-    try fixture.setManager(level: .stacks)
-    try fixture.deploy(StackFixture.database())
-    #expect(fixture.view.stacks.isEmpty && fixture.view.cluster?.featureLevel ?? .base < .operations)
-    let refusal = #expect(throws: WarrenError.self) { try fixture.stack() }
-    #expect(refusal?.reason == .managersTooOld)
-
-    let before = fixture.view
-    try fixture.setManager(level: .current)
-    try fixture.settle()
-    #expect(fixture.view.services == before.services && fixture.view.tasks == before.tasks)
-    #expect(try fixture.stack().members.count == 4)
-    #expect(fixture.view.deploys(of: try fixture.stack()).map(\.isAdopted) == [true])
-
-    try fixture.deploy(StackFixture.database(secret: "two"))
-    try fixture.rollBack()
-    #expect(try fixture.secret(of: "db") == "one")
-  }
-
   @Test mutating func aStackSurvivesASnapshotOfTheStore() throws {
     try fixture.deploy(StackFixture.database())
     try fixture.cluster.update { _ = try $0.startDeletion(ofStack: "shop", withVolumes: true) }

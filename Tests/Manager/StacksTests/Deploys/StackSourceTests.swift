@@ -97,7 +97,6 @@ import WarrenProto
     file.services[1].task.container.mounts[0].source = "new"
     let follow = { (request: inout Warren_V1_ApplyServicesRequest) in
       request.intent.follows = true
-      request.intent.source.digests = ["/srv/apps/shop/compose.yaml": "digest"]
     }
     let refusal = #expect(throws: WarrenError.self) { try deploy(at: "c3", follow) }
     #expect(refusal?.reason == .needsConsent)

@@ -128,10 +128,4 @@ import WarrenProto
     #expect(throws: WarrenError.self) { try run() }
     #expect(try run { $0.overrides.args = ["sh"] }.isOneOff)
   }
-
-  @Test mutating func aRunIsRefusedWhileAManagerIsTooOld() throws {
-    try stack.deploy(file())
-    try stack.setManager(level: .compose)
-    #expect(throws: WarrenError.self) { try run() }
-  }
 }

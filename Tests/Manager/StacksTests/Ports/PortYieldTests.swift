@@ -3,6 +3,7 @@ import Orchestration
 import Testing
 
 @testable import ClusterStore
+@testable import ManagerTestKit
 @testable import Stacks
 
 /// Which nodes yield a port, and when they must not.
@@ -70,12 +71,12 @@ struct PortYieldTests {
   }
 
   @Test mutating func aServiceCannotTakeAClusterPortWhileAnyNodeRunsAnOldRelease() async throws {
-    nodes[2].description.featureLevel = .stacks
+    nodes[2].description.featureLevel = .outdated
     nodes[2].availability = .drain
-    #expect(nodes.keeper(of: OwnPort.api.firstListener)?.id == "m1")
-    #expect(try plan(.api, isMesh: false).findings.isEmpty)
-    #expect(try plan(.metrics, isMesh: false).findings.count == 1)
-    #expect(await refusal(.api, excusesSilence: true)?.contains("upgrade w1") == true)
+    #expect(await refusal(.api, excusesSilence: true)?.contains("node w1 runs a release older") == true)
+    nodes[2].state = .down
+    #expect(await refusal(.api)?.contains("node w1 runs a release older") == true)
+    #expect(await refusal(.api, excusesSilence: true) == nil)
   }
 
   @Test func freeingAWarrenPortForAServiceFailsAndNamesTheFallbackPortIfThatPortIsUnreachable() async {

@@ -50,15 +50,4 @@ import Testing
     try fixture.finish()
     #expect(fixture.serving == ["1@2"])
   }
-
-  @Test func aRolloutDoesNotWaitForAnOlderWorkerToFetchTheImage() throws {
-    var fixture = try database()
-    for var node in fixture.cluster.view.nodes {
-      node.description.featureLevel = .stacks
-      try fixture.cluster.update { try $0.put(node) }
-    }
-    try fixture.update()
-    try fixture.finish()
-    #expect(fixture.serving == ["1@2"])
-  }
 }

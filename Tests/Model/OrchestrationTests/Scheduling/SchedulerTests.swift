@@ -54,8 +54,6 @@ import Testing
     }
     #expect(nodes(for: "/dev/apex_0:/dev/apex_0") == ["n1", "n2"])
     #expect(nodes(for: "/dev/apex_0:/dev/coral") == [nil, nil])
-    cluster.nodes[1].description.featureLevel = .resilience
-    #expect(nodes(for: "/dev/apex_0") == ["n1", "n1"])
     cluster.nodes[1].description.devices?.paths = ["/dev/apex_0"]
     #expect(nodes(for: "/dev/apex_0") == ["n2", "n2"])
   }

@@ -15,9 +15,6 @@ extension NetworkFixture {
   /// - Returns: the code of the invitation's link.
   func invite(_ role: IssuedContext.Role, _ name: String, stacks: [String] = []) async throws -> String {
     let link = try await store.update { transaction in
-      var manager = transaction.view.node("m1")
-      manager?.description.featureLevel = .current
-      if let manager { try transaction.put(manager) }
       let settings = try DashboardRules.settings(with: .init(), sealer: sealer, in: transaction.view)
       try DashboardRules.enable(settings, in: &transaction)
       var invitation = Invitation(name: name, role: role)

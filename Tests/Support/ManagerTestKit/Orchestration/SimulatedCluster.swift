@@ -21,7 +21,7 @@ struct SimulatedCluster {
   /// The containers on each node, by task.
   private(set) var containers: [NodeID: [TaskID: Container]] = [:]
   /// The workers that are running, whatever state their nodes have in the store.
-  private(set) var alive: Set<NodeID> = []
+  var alive: Set<NodeID> = []
   private var serial = 0
   private var random: SeededGenerator
   /// The percentage of worker steps that fail.

@@ -223,12 +223,6 @@ struct StackFixture {
   }
 
   func stack(_ name: String = "shop") throws -> ClusterStack { try view.findStack(name) }
-
-  mutating func setManager(level: FeatureLevel) throws {
-    var node = view.node("m1") ?? ClusterNode(id: "m1", roles: [.manager], description: NodeDescription(hostname: "m1"))
-    node.description.featureLevel = level
-    try cluster.update { try $0.put(node) }
-  }
 }
 
 extension [Finding] {

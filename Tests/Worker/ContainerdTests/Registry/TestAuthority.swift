@@ -1,6 +1,6 @@
 import Foundation
 import NIOSSL
-import TestKit
+import WorkerTestKit
 
 /// A certificate authority in a directory of its own, for the duration of a test. Needs openssl.
 struct TestAuthority {

@@ -3,6 +3,7 @@ import Containerd
 import Foundation
 import TestKit
 import Testing
+import WorkerTestKit
 
 /// Needs root, containerd, runc and busybox-static. Each test has a containerd of its own.
 @Suite("Containers on a real containerd: exec", .serialized) struct ContainerExecTests {

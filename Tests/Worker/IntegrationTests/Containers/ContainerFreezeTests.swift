@@ -3,6 +3,7 @@ import Foundation
 import NIOConcurrencyHelpers
 import TestKit
 import Testing
+import WorkerTestKit
 
 @testable import Containerd
 

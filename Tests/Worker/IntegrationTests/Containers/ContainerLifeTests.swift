@@ -2,6 +2,7 @@ import ClusterModel
 import Foundation
 import TestKit
 import Testing
+import WorkerTestKit
 
 @testable import Containerd
 

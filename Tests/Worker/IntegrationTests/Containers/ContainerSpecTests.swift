@@ -1,8 +1,8 @@
 import ClusterModel
 import Containerd
 import Foundation
-import TestKit
 import Testing
+import WorkerTestKit
 
 /// Needs root, containerd, runc, busybox-static and tini. Each test has a containerd of its own.
 @Suite("Containers on a real containerd: what they see", .serialized) struct ContainerSpecTests {

@@ -1,8 +1,8 @@
 import ClusterModel
 import Containerd
 import Foundation
-import TestKit
 import Testing
+import WorkerTestKit
 
 /// Needs root, containerd, runc and busybox-static. Each test has a containerd of its own.
 @Suite("Containers on a real containerd: containerd dies", .serialized) struct ContainerdRestartTests {

@@ -3,6 +3,7 @@ import Foundation
 import Synchronization
 import TestKit
 import Testing
+import WorkerTestKit
 
 @testable import Containerd
 

@@ -5,6 +5,7 @@ import Logging
 import NIOConcurrencyHelpers
 import TestKit
 import Testing
+import WorkerTestKit
 
 /// Tests the containerd that Warren starts itself, when either of the two dies. Needs root and containerd.
 @Suite("Warren's own containerd", .serialized) struct OwnContainerdTests {

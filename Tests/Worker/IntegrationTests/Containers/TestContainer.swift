@@ -2,7 +2,7 @@ import ClusterModel
 import Containerd
 import Foundation
 import LogFiles
-import TestKit
+import WorkerTestKit
 
 extension TemporaryContainerd {
   /// A busybox container that runs a shell script, on the host's network.

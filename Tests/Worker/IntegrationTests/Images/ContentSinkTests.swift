@@ -6,6 +6,7 @@ import NIOCore
 import OCI
 import TestKit
 import Testing
+import WorkerTestKit
 
 @testable import Containerd
 

@@ -7,6 +7,7 @@ import OCI
 import Subprocess
 import TestKit
 import Testing
+import WorkerTestKit
 
 /// Runs on a real containerd. Needs what `ImageStoreFixture` needs, and the programs gzip and zstd.
 @Suite struct ImageLoadTests {

@@ -7,6 +7,7 @@ import NIOConcurrencyHelpers
 import OCI
 import TestKit
 import Testing
+import WorkerTestKit
 
 /// Runs on a real containerd and Debian's docker-registry. See `ImageStoreFixture` and `TemporaryRegistry`.
 @Suite struct ImagePullTests {

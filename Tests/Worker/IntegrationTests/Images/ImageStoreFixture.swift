@@ -2,6 +2,7 @@ import Containerd
 import Logging
 import TestKit
 import Testing
+import WorkerTestKit
 
 /// A containerd of its own with an image store on it. Needs root and the packages containerd, runc and busybox-static.
 enum ImageStoreFixture {

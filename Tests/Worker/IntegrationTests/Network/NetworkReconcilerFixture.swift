@@ -3,6 +3,7 @@ import Foundation
 import HostNetwork
 import Logging
 import TestKit
+import WorkerTestKit
 
 @testable import Worker
 

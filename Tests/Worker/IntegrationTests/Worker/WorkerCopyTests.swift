@@ -1,8 +1,8 @@
 import ClusterModel
 import Containerd
 import NIOConcurrencyHelpers
-import TestKit
 import Testing
+import WorkerTestKit
 
 @testable import Worker
 

@@ -3,6 +3,7 @@ import Foundation
 import TestKit
 import Testing
 import Worker
+import WorkerTestKit
 
 /// Needs `/dev/fuse`, and what `WorkerTaskTests` needs.
 @Suite("A worker on real containerd: mounts", .serialized) struct WorkerMountTests {

@@ -8,6 +8,7 @@ import Subprocess
 import TestKit
 import Testing
 import Worker
+import WorkerTestKit
 
 /// A node with a worker on a containerd and a network of its own. The worker can be dropped and made anew, as by a
 /// restart of Warren.

@@ -4,6 +4,7 @@ import GRDB
 import NIOConcurrencyHelpers
 import TestKit
 import Testing
+import WorkerTestKit
 
 @testable import Worker
 

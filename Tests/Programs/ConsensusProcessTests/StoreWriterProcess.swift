@@ -2,6 +2,7 @@ import ClusterModel
 import Foundation
 import Glibc
 import TestKit
+import WorkerTestKit
 
 /// A child process that runs `warren-bench store-writer`, and the writes that it has acknowledged.
 final class StoreWriterProcess {

@@ -3,6 +3,7 @@ import Logging
 import TestKit
 import Testing
 import Worker
+import WorkerTestKit
 
 @testable import ManagerTestKit
 

@@ -2,6 +2,7 @@ package import Containerd
 import FoundationEssentials
 import Glibc
 package import Logging
+import TestKit
 
 /// A private containerd for one test, with its own files, socket and namespace, all of which are removed afterwards.
 ///

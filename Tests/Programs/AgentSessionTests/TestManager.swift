@@ -125,7 +125,3 @@ func ending(
   }
   return error.withLockedValue { $0 }
 }
-
-func openMessage(_ id: NodeID = "n1") -> Warren_V1_WorkerMessage {
-  .with { $0.open.node = ClusterNode(id: id, roles: [.worker], description: NodeDescription(hostname: "\(id)")).wire }
-}
