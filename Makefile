@@ -32,10 +32,9 @@ cluster-down: ## remove these hosts and every trace of them
 test: ## the gate that CI runs: lint, strict build, unit, simulator, integration and end-to-end tests; as root
 	@scripts/test.sh
 
-test-unit: ## the Swift tests that need neither root nor containers; FILTER=SchedulerTests runs only those
+test-unit: ## the Swift tests that need neither root nor containers; FILTER=SchedulerTests builds and runs only those
 	@scripts/dependencies.sh build
-	@scripts/build-tests.sh
-	@scripts/swift-tests.sh unit $(if $(FILTER),--filter '$(FILTER)')
+	@scripts/test-unit.sh '$(FILTER)'
 
 test-all: ## the gate and the slow tests; PARTS="upgrade mutants" runs only those (docs/testing/gate.md)
 	@scripts/test-all.sh $(PARTS)
