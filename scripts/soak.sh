@@ -12,6 +12,12 @@ read -ra parts <<<"$(tr , ' ' <<<"${*:-$all}")"
 check_names part "$all year" "${parts[@]}"
 seed=$(commit_seed)
 
+# Builds the releases that the scenarios name, which would otherwise wait for each other within their time limits.
+build_earlier_releases() {
+  grep -rhoP 'released_binary \K[0-9.]+' test/e2e/scenarios | sort -uV |
+    xargs -n 1 test/compatibility/released-binary.sh
+}
+
 begin soak
 purposes=(build run test lima)
 if [[ " ${parts[*]} " =~ \ (e2e|year|systems)\  ]]; then purposes+=(conda); fi
@@ -46,6 +52,7 @@ for part in "${parts[@]}"; do
       ;;
     e2e)
       need_debug
+      required build-earlier build_earlier_releases
       step e2e test/e2e/run.sh --soak "$staged/warren"
       ;;
     systems)

@@ -44,9 +44,8 @@ if wants 'release|e2e|compose|upgrade|lima|package|clone|vm'; then
   start_idle build-release make --no-print-directory build
 fi
 if wants 'e2e|upgrade'; then
-  # shellcheck disable=SC2016 # expanded by the inner shell
-  start_idle build-earlier bash -ec \
-    'for release in test/compatibility/releases/*; do test/compatibility/released-binary.sh "${release##*/}"; done'
+  start_idle build-earlier test/compatibility/released-binary.sh \
+    "$(basename -a test/compatibility/releases/* | sort -V | tail -n 1)"
 fi
 # In the order of $all. The long parts run in the background, beside those that mostly wait.
 for part in $all; do
@@ -93,11 +92,11 @@ for part in $all; do
       ;;
     upgrade)
       need_release
-      need_build build-earlier
       for release in test/compatibility/releases/*; do
         step "compatibility-${release##*/}" test/compatibility/run.sh bin/warren "${release##*/}"
-        step "upgrade-${release##*/}" test/compatibility/upgrade.sh bin/warren "${release##*/}"
       done
+      need_build build-earlier
+      step upgrade test/compatibility/upgrade.sh bin/warren
       ;;
     release)
       need_release

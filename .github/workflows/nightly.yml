@@ -26,7 +26,8 @@ jobs:
       image: swift:6.3-bookworm
       # The tests make namespaces and overlay mounts, which cannot be stacked on the container's own overlay.
       options: --privileged --volume /tmp --volume /var/lib
-    timeout-minutes: 180
+    # The scenarios of "make soak" first compile six earlier releases.
+    timeout-minutes: 300
     steps:
     - uses: actions/checkout@v7
       with:

@@ -24,6 +24,8 @@ download_packages() { with_mirrors env -C "$1" apt-get -qq -o APT::Sandbox::User
 
 # released_binary VERSION: its first use compiles that release.
 released_binary() { with_mirrors "$E2E/../compatibility/released-binary.sh" "$1"; }
+# previous_binary: that of the newest recorded release. Only scenarios of the suite soak may use an older one.
+previous_binary() { released_binary "$(basename -a "$E2E"/../compatibility/releases/* | sort -V | tail -n 1)"; }
 
 # debian_image KIND: that image of scripts/debian-image.sh.
 debian_image() {

@@ -53,8 +53,7 @@ class ServerSteps:
         site.names = [f"h{number + 1}" for number in range(count)]
         site.managers = site.names[:managers]
         if is_previous_release:
-            script = 'released_binary "$(ls "$E2E/../compatibility/releases" | sort -V | tail -1)"'
-            os.environ["WARREN"] = site.shell(script).splitlines()[-1]
+            os.environ["WARREN"] = site.shell("previous_binary").splitlines()[-1]
         site.shell("; ".join(f"prepare_server {host}" for host in site.names))
         if has_docker:
             os.environ["PATH"] = f"{site.hosts.machine('h1')}/bin:{os.environ['PATH']}"

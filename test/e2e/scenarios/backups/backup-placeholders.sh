@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
-# suite: test-all
+# suite: soak
+# time limit: 3600
 # The placeholders of a repair by 0.5.0 are found and removed, with and without their marks. A partial restore needs
 # none in the repository, with the packaged and with the current restic.
 use data backup-servers

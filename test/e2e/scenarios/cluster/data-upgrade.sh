@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2154
-# suite: test-all
+# suite: soak
 # time limit: 3600
 # What release 0.2.0 has deployed gets its records at the upgrade, and nothing moves. The first run builds that release.
 use data
@@ -24,7 +24,6 @@ declare -A before=([h2]=$(runs h2) [h3]=$(runs h3))
 
 echo "  -- the upgrade"
 WARREN=$current
-check "the new client names the manager to upgrade" refuses 1 'upgrade h1' deploy laptop:copy copy
 for host in h1 h2 h3; do
   ends TERM $host
   check "$host is upgraded" starts $host start

@@ -1,13 +1,15 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
-# `cluster upgrade` moves a cluster of 0.3.0 under load, through a machine that drops out. `node add` follows.
+# `cluster upgrade` moves a cluster of the previous release under load, through a machine that drops out. `node add`
+# follows.
 use fleet probes servers
-old=$(released_binary 0.3.0)
+old=$(previous_binary)
 "$E2E/../../scripts/package.sh" "$old" "$MACHINE/old" >/dev/null
 fleet_up h1 h2 h3 h4 laptop
 for host in h1 h2 h3 h4; do require "$host is a fresh server" server $host; done
 laptop_up
-check "a cluster of 0.3.0 is created" laptop cluster create prod me@h1 me@h2 me@h3 --yes --package "$MACHINE"/old/*.deb
+check "a cluster of that release is created" \
+  laptop cluster create prod me@h1 me@h2 me@h3 --yes --package "$MACHINE"/old/*.deb
 cat >"$MACHINE/compose.yaml" <<'END'
 services:
   web: {image: "web:demo", ports: ["8088:80"], deploy: {replicas: 3}}

@@ -1,26 +1,26 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # suite: test-all
 # time limit: 3600
-# A node of 0.5.0 stops working at about 100 containers, and recovers by the upgrade. The first run builds that release.
+# A node of the previous release has 120 containers, and its daemon hangs. The upgrade recovers it, and touches none of
+# them. The first run builds that release.
 use fleet probes
 fleet_up h1
 API=h1
 current=$WARREN
-WARREN=$(released_binary 0.5.0)
-runs_at_least() { [ "$(runs h1 | wc -l)" -ge "$1" ]; }
+WARREN=$(previous_binary)
 # still_has CONTAINERS: each runs, with the same process.
 still_has() { equal "$(comm -23 <(echo "$1") <(runs h1))" ''; }
 
-require "a cluster of 0.5.0" starts h1 cluster init --node-id h1
+require "a cluster of the previous release" starts h1 cluster init --node-id h1
 require "with an image" load_image h1
 check "gets 120 replicas" service many --replicas 120 --detach
-check "of which about 100 start" eventually 600 runs_at_least 99
-is_stuck() { exits_with '1|5|6|124' on h1 timeout 20 "$WARREN" service exec many -- echo </dev/null; }
-check "then it enters no container" eventually 120 is_stuck
+check "which start" eventually 600 replicas_are h1 many 120/120
 before=$(runs h1)
+signals STOP h1
+is_stuck() { exits_with '1|5|6|124' on h1 timeout 5 "$WARREN" service exec many -- echo </dev/null; }
+check "its daemon hangs, and enters no container" is_stuck
 
-signals TERM h1
-check "its daemon stops" eventually 120 is_off h1
+check "it is killed" ends KILL h1
 WARREN=$current
 check "the new one starts" starts h1 start
 check "all replicas run" eventually 600 replicas_are h1 many 120/120

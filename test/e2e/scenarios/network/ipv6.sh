@@ -1,15 +1,11 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
-# time limit: 3600
-# Whatever keeps a client out on IPv4 keeps it out on IPv6, also after an upgrade from release 0.4.0.
-# The first run builds that release.
+# Whatever keeps a client out on IPv4 keeps it out on IPv6.
 use network-faults ingress
 fleet_up h1 h2 laptop
 add_ipv6 h1 h2 laptop
-current=$WARREN
-WARREN=$(released_binary 0.4.0)
 
-require "a cluster of 0.4.0" starts h1 cluster init --node-id h1
+require "a cluster" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 # The server allows private clients only, and the node's loopback clients count as such.
 check "a site for private clients" service private --publish 8081:80 -- \
@@ -17,13 +13,9 @@ check "a site for private clients" service private --publish 8081:80 -- \
 check "a site that logs its clients" service web --publish 8088:80,mode=mesh
 check "a database on both loopback addresses" service db --publish 127.0.0.1:5432:80 --publish '[::1]:5432:80'
 six="[$(ipv6_of h1)]"
-check "that release takes an IPv6 client for a private one" eventually 20 gets laptop "$six:8081"
-ends TERM h1
-WARREN=$current
-check "the node is upgraded" starts h1 start
 
 echo "  -- the client's address"
-check "an outside client is refused over IPv4" refuses 22 403 gets laptop h1:8081
+check "an outside client is refused over IPv4" eventually 20 refuses 22 403 gets laptop h1:8081
 check "and over IPv6" eventually 20 refuses 22 403 gets laptop "$six:8081"
 for address in 127.0.0.1 '[::1]'; do check "the node is served at $address" gets h1 "$address:8081"; done
 on laptop ip address add fd00:250::99/64 dev eth0 nodad

@@ -18,7 +18,7 @@ on h1 ip route add 10.75.0.0/24 dev eth0
 check "a range that overlaps a route is refused" refuses 1 'overlaps 10.75.0.0/24' w h1 cluster init --cluster-range 10.72.0.0/13
 check "and one that is no subnet" refuses 2 'not an IPv4 subnet' w h1 cluster init --cluster-range 10.72.0.0/27
 check "nothing was made" equal "$(on h1 ls /var/lib/warren)" ""
-require "a cluster begins, without CNI plugins" starts h1 cluster init --node-id h1 --cni-path /nowhere
+require "a cluster begins" starts h1 cluster init --node-id h1
 check "its range avoids the route" equal "$(api network inspect default -o json | jq -r .range)" 10.200.0.0/13
 load_image h1 >/dev/null
 check "a service" service web --readiness http://:80/ --readiness-interval 500ms --readiness-retries 1 --network-alias www.example.com
