@@ -93,6 +93,7 @@ struct ActionCalls {
   }
 
   private func change(node: String, to availability: Warren_V1_Availability) async throws -> ActionReceipt {
+    if availability == .drain { try await client.requireSafeDrain(of: node, movesVolumes: false, call) }
     let request = Warren_V1_UpdateNodeRequest.with {
       $0.id = node
       $0.availability = availability

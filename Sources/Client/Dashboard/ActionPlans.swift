@@ -54,6 +54,11 @@ struct ActionPlans {
       // A node that is down gives no forecast. The drain works all the same.
       return ["There is no forecast: \(error.message)"]
     }
+    guard loss.drainObstacles.isEmpty else {
+      return loss.drainObstacles.map { "\($0)." } + [
+        "So this drain is refused. Run 'warren node drain \(node)' with --move-volumes or --force."
+      ]
+    }
     let effects = loss.effects.filter { ["service", "job"].contains($0.kind) }
     func line(_ head: String, _ verdicts: LossVerdict...) -> [String] {
       let names = effects.filter { verdicts.contains($0.outcome) }.map(\.name)

@@ -44,12 +44,12 @@ package final class Forecaster: Sendable {
   }
 
   /// Computes a new forecast of one node.
-  package func loss(of node: String, isDrain: Bool, onlyHarm: Bool, in view: StoreView) async throws
-    -> Warren_V1_NodeLoss
-  {
+  package func loss(_ request: Warren_V1_ForecastLossRequest, in view: StoreView) async throws -> Warren_V1_NodeLoss {
     let turn = await turns.enter()
     defer { turn.leave() }
-    return try LossForecast.loss(of: node, isDrain: isDrain, onlyHarm: onlyHarm, inputs(view))
+    return try LossForecast.loss(
+      of: request.nodeID, isDrain: request.drain, movesVolumes: request.moveVolumes, onlyHarm: request.onlyHarm,
+      inputs(view))
   }
 
   /// The last forecast and its gaps, without waiting for a new one. Nil on one machine.

@@ -8,25 +8,26 @@ package import WarrenProto
 /// the store, so it cannot disagree with them. Pure. See docs/design/forecast.md.
 package enum LossForecast {
   /// - Throws: `notFound` for an unknown node, and `failedPrecondition` for one that is down.
-  package static func loss(of name: String, isDrain: Bool = false, onlyHarm: Bool = false, _ inputs: ForecastInputs)
-    throws
-    -> Warren_V1_NodeLoss
-  {
+  package static func loss(
+    of name: String, isDrain: Bool = false, movesVolumes: Bool = false, onlyHarm: Bool = false, _ inputs: ForecastInputs
+  ) throws -> Warren_V1_NodeLoss {
     let node = try inputs.view.findNode(name)
     guard node.state == .ready else {
       throw WarrenError(.failedPrecondition, "node \(node.id) is down already; for what that has done: warren status")
     }
-    if onlyHarm { return try harm(ofLosing: node, isDrain: isDrain, inputs) }
-    let loss = try NodeLoss(of: node, isDrain: isDrain, inputs)
+    if onlyHarm { return try harm(ofLosing: node, isDrain: isDrain, movesVolumes: movesVolumes, inputs) }
+    let loss = try NodeLoss(of: node, isDrain: isDrain, movesVolumes: movesVolumes, inputs)
     return try message(loss, services: Array(inputs.view.services))
   }
 
   /// What the loss would stop, or start without its data.
-  static func harm(ofLosing node: ClusterNode, isDrain: Bool = false, _ inputs: ForecastInputs) throws
+  static func harm(
+    ofLosing node: ClusterNode, isDrain: Bool = false, movesVolumes: Bool = false, _ inputs: ForecastInputs
+  ) throws
     -> Warren_V1_NodeLoss
   {
     struct Jobs { let ids: [ServiceID] }
-    let loss = try NodeLoss(of: node, isDrain: isDrain, inputs)
+    let loss = try NodeLoss(of: node, isDrain: isDrain, movesVolumes: movesVolumes, inputs)
     let jobs = inputs.view.services.derived { Jobs(ids: $0.filter { $0.spec.schedule != nil }.map(\.id)) }
     let exposed = loss.touched.union(jobs.ids).compactMap(inputs.view.service)
     var message = try message(loss, services: exposed)
@@ -46,7 +47,25 @@ package enum LossForecast {
       $0.nodeID = loss.node.rawValue
       $0.keepsQuorum = loss.keepsQuorum
       $0.effects = effects.sorted { ($1.outcome, $1.kind, $0.name) < ($0.outcome, $0.kind, $1.name) }
+      if loss.isDrain { $0.drainObstacles = drainObstacles(among: $0.effects, in: loss.before) }
     }
+  }
+
+  /// A line for each replicated service that a drain would stop, or that would keep or leave its data on the node.
+  private static func drainObstacles(among effects: [Warren_V1_LossEffect], in view: StoreView) -> [String] {
+    let lines = effects.compactMap { effect -> String? in
+      guard ["service", "job"].contains(effect.kind), view.service(named: effect.name)?.spec.mode != .global else {
+        return nil
+      }
+      return switch effect.outcome {
+      case .stays: "\(effect.name) would stay: \(effect.reason)"
+      case .startsEmpty: "\(effect.name) would start without its data: \(effect.reason)"
+      // A job's forecast is that of its next run, which may have no node for other reasons.
+      case .stops where effect.kind == "service": "\(effect.name) would stop: \(effect.reason)"
+      default: nil
+      }
+    }
+    return Array(lines.prefix(20))
   }
 
   /// The services that this one depends on, directly or through others.

@@ -28,7 +28,7 @@ struct NodeLoss {
 
   var before: StoreView { inputs.view }
 
-  init(of stored: ClusterNode, isDrain: Bool = false, _ inputs: ForecastInputs) throws {
+  init(of stored: ClusterNode, isDrain: Bool = false, movesVolumes: Bool = false, _ inputs: ForecastInputs) throws {
     self.inputs = inputs
     self.isDrain = isDrain
     node = stored.id
@@ -36,7 +36,18 @@ struct NodeLoss {
     after = Simulation(inputs.view, now: inputs.now)
     after.imageShortages = inputs.imageShortages
     touched = Set(inputs.view.tasks(onNode: node).filter(\.isMeantToRun).map(\.serviceID))
+    if isDrain, movesVolumes { try moveVolumes() }
     if isDrain { try drain(stored) } else { try lose(stored) }
+  }
+
+  /// Each move's tasks start before the next move is planned, since they take room on their new node.
+  private mutating func moveVolumes() throws {
+    for volume in VolumeMoves.volumesToDrain(from: node, in: before) {
+      guard try VolumeMoves.simulateMove(of: volume.id, from: node, now: inputs.now, in: &after.transaction) else {
+        continue
+      }
+      try after.settle(touched.sorted())
+    }
   }
 
   /// A drain first lets replacements start beside the old tasks, and stops what is left at its deadline.

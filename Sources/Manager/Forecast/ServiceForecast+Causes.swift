@@ -25,7 +25,8 @@ extension ServiceForecast {
     effect.reason = explanation.reason.clipped(toBytes: 700)
     guard !isTiedByConstraint, !service.spec.declinesStandby(at: nil) else { return }
     effect.advice = explanation.advice
-    if effect.outcome == .startsEmpty, leftBehind.allSatisfy({ $0.kind == .anonymous }), !wantsAuto {
+    let data = effect.outcome == .startsEmpty ? leftBehind : explanation.cause == .data ? pinnedData : []
+    if !data.isEmpty, data.allSatisfy({ $0.kind == .anonymous && $0.standby == nil }), !wantsAuto {
       effect.advice += "; or, if that is a cache, 'x-warren: {disposable: true}'"
     }
     let hasReplicas = effect.outcome == .stops && service.spec.mode.replicas ?? 0 > 1
@@ -64,7 +65,7 @@ extension ServiceForecast {
         let reason = "it reads \(path.path), which is too large for a deploy to copy, on \(node)"
         return Explanation(cause: .data, reason: reason, advice: "build those files into its image")
       }
-      return task.isPinned || !pinnedData.isEmpty ? explanation(of: pinnedData) : noOtherNode
+      return explanation(ofWaiting: task)
     }
     let message = task.status.message
     switch after.causes[task.id] {
@@ -77,6 +78,29 @@ extension ServiceForecast {
     case .room: return Explanation(cause: .room, reason: message, advice: "lower a reservation, or add a node")
     default: return Explanation(cause: .constraint, reason: message, advice: noOtherNode.advice)
     }
+  }
+
+  /// Why the task is not replaced, but waits on the lost node.
+  private func explanation(ofWaiting task: ClusterTask) -> Explanation {
+    let ties = after.view.ties(of: task).holding(against: .loss)
+    guard ties.isEmpty else {
+      let records = ties.compactMap(\.data).compactMap { after.view.volume($0.volumeID) }.map(after.view.outermost)
+      return explanation(of: records.distinct(by: \.id).sorted(on: \.name))
+    }
+    let fit = Fit([task])
+    let obstacles = activeWorkers.sorted(on: \.id).compactMap { fit.obstacle(on: $0) }
+    guard obstacles.count < activeWorkers.count else {
+      let reason = (["no other node can run it"] + obstacles.prefix(3)).joined(separator: "; ")
+      return Explanation(cause: .constraint, reason: reason, advice: noOtherNode.advice)
+    }
+    let wait = "it waits for \(node), which may only be cut off and still"
+    let written = (task.volumes + task.paths).compactMap { after.view.volume($0.volumeID) }
+    guard task.writesSharedVolume, let record = written.first(where: { $0.options.isShared || $0.shared != nil }) else {
+      let advice = "it must not run twice; once that machine is off, 'warren task stop' lets it start elsewhere"
+      return Explanation(cause: .run, reason: "\(wait) run it", advice: advice)
+    }
+    let advice = SharedRecords.standbyAdvice(for: record, service)
+    return Explanation(cause: .data, reason: "\(wait) write to \(record.name)", advice: advice)
   }
 
   private var otherWorkers: [ClusterNode] { before.nodes.filter { $0.id != node && $0.isWorker } }
@@ -168,7 +192,7 @@ extension ServiceForecast {
   private var pinnedData: [ClusterVolume] {
     let graph = DataGraph(after.view)
     let own = graph.users.filter { $0.service.id == service.id }.flatMap(\.localUses).map(\.record)
-    let all = own + wanted.compactMap(graph.dataInNetwork)
+    let all = own + wanted.compactMap { graph.tieInNetwork(of: $0)?.data }.compactMap { after.view.volume($0.volumeID) }
     return all.map(graph.outermost).filter { $0.nodeID == node }.distinct(by: \.id).sorted(on: \.name)
   }
 
@@ -192,9 +216,8 @@ extension ServiceForecast {
 
   /// Whether the owner's constraints allow only the lost node. A deploy adds one of its own for a relative path.
   private var isTiedByConstraint: Bool {
-    var constraints = service.spec.task.placement.constraints
-    if constraints.isEmpty { return false }
-    if !relativeRoots.isEmpty { constraints.removeAll { $0 == "\(RelativePaths.constraint)\(node)" } }
+    if service.spec.task.placement.constraints.isEmpty { return false }
+    let constraints = PathRecords(before.volumes).ownPlacement(of: service.spec.task).constraints
     return !constraints.isEmpty && before.workers(matching: constraints).map(\.id) == [node]
   }
 }

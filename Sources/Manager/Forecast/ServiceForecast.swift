@@ -55,7 +55,9 @@ struct ServiceForecast {
       let age = Duration.seconds((replica?.age.components.seconds ?? 0) + 1)
       let countsFromLog = replica.map { $0.walAge == $0.age } == true
       effect.writesAtStake = (countsFromLog ? age : max(group.policy.interval, age)).wire
-    case .stays: effect.reason = "its data is on \(loss.node)"
+    case .stays:
+      let ties = running.filter { $0.nodeID == loss.node }.flatMap { after.view.ties(of: $0).holding(against: .drain) }
+      effect.reason = "\(ties.first?.text ?? "it runs") on \(loss.node)"
     case .serves, .moves: effect.reason = remarks(running: running, started: started).joined(separator: "; ")
     }
     return effect
@@ -84,13 +86,6 @@ struct ServiceForecast {
     if running.count < serving.count { remarks.append("with \(running.count) of its \(serving.count) replicas") }
     if let note = started.first(where: { !dataLeftBehind(by: $0).isEmpty }) {
       remarks.append("\(note.displayName) starts without \(dataLeftBehind(by: note).map(\.placeText).abridgedList)")
-    }
-    let writer = started.first { $0.paths.contains { $0.mount != nil && $0.pins && $0.note != nil } }
-    if !loss.isDrain,
-      let record = writer?.paths.lazy.compactMap({ loss.before.volume($0.volumeID) }).first(where: { $0.shared != nil })
-    {
-      let advice = SharedRecords.standbyAdvice(for: record, service)
-      remarks.append("if \(loss.node) is only cut off, two tasks write to \(record.name); \(advice)")
     }
     let ports = serving.filter { $0.nodeID == loss.node }.flatMap(\.spec.ports).filter { !$0.isMesh }
     if let port = ports.first { remarks.append("its port \(port.hostPort) is no longer open on \(loss.node)") }

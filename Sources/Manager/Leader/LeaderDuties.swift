@@ -165,6 +165,7 @@ package final class LeaderDuties: Service {
         group.addTask { await Self.onOwnThread(keeper.run) }
       }
       group.addTask { await PlatformSurvey(context).run(in: loops) }
+      group.addTask { await PathSurvey.run(context, in: loops) }
       group.addTask { [conditionReader] in await CopyWatch(context, reader: conditionReader).run(in: loops) }
       group.addTask { await UpdateLoop.run(context, in: loops) }
       if let backups = backups.withLockedValue({ $0 }) {

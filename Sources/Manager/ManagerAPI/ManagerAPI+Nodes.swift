@@ -36,7 +36,7 @@ extension ManagerAPI {
   package func forecastLoss(request: Warren_V1_ForecastLossRequest, context: ServerContext) async throws
     -> Warren_V1_NodeLoss
   {
-    try await forecaster.loss(of: request.nodeID, isDrain: request.drain, onlyHarm: request.onlyHarm, in: currentView())
+    try await forecaster.loss(request, in: currentView())
   }
 
   /// Returns the node as the API shows it, including any clock or network problem that this manager knows of.

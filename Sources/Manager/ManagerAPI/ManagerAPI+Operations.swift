@@ -21,6 +21,8 @@ extension ManagerAPI {
     let operations = try await start("DeleteStacks", requestID: request.requestID) { transaction in
       let disposal: ClusterVolume.Disposal = request.now ? .delete : .trash
       if request.volumes { try RestoreWait.refuse("delete the volumes of a stack", in: transaction.view) }
+      let services = request.names.flatMap(transaction.view.services(ofStack:))
+      try UnconfirmedTasks.requireNone(toDelete: services, in: transaction.view)
       return try request.names.distinct(by: \.self).map {
         try StackOperations.startDeletion(
           of: $0, volumes: request.volumes ? disposal : nil, downAt: request.down ? store.now() : nil, in: &transaction)

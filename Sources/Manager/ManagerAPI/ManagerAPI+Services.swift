@@ -126,6 +126,7 @@ extension ManagerAPI {
   {
     let id = try await once("DeleteService", request.requestID) { transaction in
       var service = try transaction.view.findService(request.id)
+      try UnconfirmedTasks.requireNone(toDelete: [service], in: transaction.view)
       if request.down {
         try DownServices.remember([service], now: store.now(), in: &transaction)
       } else {

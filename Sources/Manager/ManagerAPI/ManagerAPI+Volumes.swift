@@ -224,18 +224,17 @@ extension ClusterTask {
   /// The task as the API shows it, without the passwords in its volumes' options.
   func answer(in view: StoreView) -> Warren_V1_Task {
     var task = self
-    func sharedData() -> VolumeBinding? {
-      guard !spec.networkOf.isEmpty || view.isNetworkOwner(serviceName) else { return nil }
-      return DataGraph(view).dataInNetwork(of: self).map { VolumeBinding($0, at: "", pins: true) }
-    }
-    // Clients of all releases wait until every unpinned task has left a draining node. Report a task that has data as
-    // pinned, so that clients do not wait for it.
-    if nodeID.flatMap(view.node)?.availability == .drain, !isPinned,
-      var data = withoutDisposableVolumes(of: view.service(serviceID)?.spec).unpinnedData.first ?? sharedData()
+    // Clients tell from the bindings whether a task stays on a node that is drained or down, and which data keeps it.
+    let node = nodeID.flatMap(view.node)
+    if node?.state == .down || node?.availability == .drain, !status.state.isTerminal,
+      var data = view.ties(of: self).holding(against: Occasion(leaving: node)).compactMap(\.data).first
     {
       data.pins = true
       let list = data.path.isEmpty ? \ClusterTask.volumes : \.paths
       task[keyPath: list] = self[keyPath: list].filter { $0.target != data.target } + [data]
+    }
+    if UnconfirmedTasks.isAwaited(self, in: view) {
+      task.volumeNote = "it must not run twice; if that machine is off: warren task stop \(id)"
     }
     for (index, binding) in task.volumes.enumerated() { task.volumes[index].options = binding.options.withoutPasswords }
     var answer = task.wire

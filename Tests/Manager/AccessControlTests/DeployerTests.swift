@@ -48,6 +48,15 @@ import WarrenProto
     } catch let error as WarrenError where error.code == .permissionDenied { return error.message }
   }
 
+  @Test mutating func aDeployerMakesAServiceDisposableOnlyWhileItHasNoAnonymousData() throws {
+    let disposable = Self.file { $0.isDisposable = true }
+    #expect(try refusal(of: disposable) == "")
+    var volume = try #require(try stack.runningTasks(of: "shop_app").first).newAnonymousVolume(at: "/rows")
+    volume.hasData = true
+    try stack.cluster.update { try $0.put(volume) }
+    #expect(try refusal(of: disposable).contains("disposable"))
+  }
+
   @Test mutating func aDeployerCannotChangeOrEvadeADefaultStandby() throws {
     #expect(try refusal(of: Self.file { $0.declinedStandbys = ["/data"] }) == "")
     #expect(try refusal(of: Self.file { $0.defaultStandby = StandbyPolicy() }).contains("x-warren.standby"))

@@ -118,10 +118,17 @@ import Testing
     #expect(site.kinds == ["node-down"])
   }
 
-  @Test mutating func reschedulingAServiceOffADownNodeReportsTheBindMountDataLeftThere() throws {
+  @Test mutating func movingAServiceOffADownNodeReportsTheBindMountDataLeftThere() throws {
     try site.deploy("cache") { $0.task.container.mounts = [Mount(kind: .bind, source: "/srv/cache", target: "/c")] }
     try site.cluster.addNode("n2")
     try site.lose("n1")
+    #expect(site.kinds == ["node-down"])
+    var service = try #require(site.cluster.view.service(named: "cache"))
+    var template = service.spec.task
+    template.placement.constraints = ["node.id==n2"]
+    service.update(to: template, force: false, at: site.cluster.now)
+    try site.cluster.update { try $0.put(service) }
+    try site.cluster.work()
     try site.run("cache")
     #expect(site.kinds == ["node-down", "data-left-behind"])
   }

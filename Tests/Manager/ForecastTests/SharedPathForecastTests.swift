@@ -25,22 +25,13 @@ struct SharedPathForecastTests {
     #expect(effect.reason.contains("exports"))
   }
 
-  @Test func theShortSyntaxWaitsForALostNodeAndMovesInADrain() throws {
+  @Test(arguments: [true, false]) func aWriterWaitsForALostNodeAndMovesInADrain(isShort: Bool) throws {
     var site = try ForecastSite()
-    try site.deployOnShare(database())
+    try site.deployOnShare(database(isShort: isShort))
     let effect = try site.effect(on: "db")
     #expect(effect.summary == "stops: data")
     #expect(effect.reason.contains("may only be cut off") && effect.advice.contains("failover: auto"))
     #expect(try site.effect(on: "db", isDrain: true).summary == "moves")
-  }
-
-  @Test func theLongSyntaxMovesWithAWarningOfTwoWriters() throws {
-    var site = try ForecastSite()
-    try site.deployOnShare(database(isShort: false))
-    let effect = try site.effect(on: "db")
-    #expect(effect.summary == "moves")
-    #expect(effect.reason.contains("two tasks write") && effect.reason.contains("failover: auto"))
-    #expect(try site.effect(on: "db", isDrain: true).reason.isEmpty)
   }
 
   @Test(arguments: [true, false]) func anAutomaticStandbyFailsOverWithNoWritesAtStake(isShort: Bool) throws {

@@ -65,7 +65,7 @@ import WarrenProto
   @Test func `The CLI prints a note if a mount target is inside an anonymous volume`() {
     let mounts = [Mount(kind: .volume, source: "pg", target: "/var/db/data")]
     #expect(report(anonymous: ["/var/db"], mounts: mounts).notes.last?.contains("/var/db/data below /var/db") == true)
-    #expect(report(anonymous: ["/var/d"], mounts: mounts).notes.count == 1)
+    #expect(report(anonymous: ["/var/d"], mounts: mounts).notes.isEmpty)
   }
 
   @Test func `The CLI warns if a service no longer mounts one of its anonymous volumes`() {

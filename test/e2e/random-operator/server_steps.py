@@ -275,7 +275,7 @@ class ServerSteps:
 
     def drain(self, host: str, *options: str) -> None:
         self.disturb()
-        self.site.must("node", "drain", host, *options)
+        self.site.must("node", "drain", host, *options, "--force")
         self.drained = host
 
     def activate(self) -> None:

@@ -36,6 +36,7 @@ extension ClusterNode {
     if wire.hasFaults { faults = NodeFaults(wire: wire.faults) }
     for block in wire.blocks { blocks.append(try IPv4Subnet(block)) }
     imageSupport = wire.imageSupport
+    missingPaths = Set(wire.missingPaths)
     followers = wire.followers.map(Follower.init(wire:))
     if wire.relayLane != 0 { relayLane = Int(wire.relayLane) }
     unknown = UnknownFields(of: wire)
@@ -75,6 +76,7 @@ extension ClusterNode {
     if let faults { node.faults = faults.wire }
     node.blocks = blocks.map(\.description)
     node.imageSupport = imageSupport
+    node.missingPaths = missingPaths.sorted()
     node.followers = followers.map(\.wire)
     node.relayLane = UInt32(relayLane ?? 0)
     node.restore(unknown)

@@ -181,7 +181,8 @@ extension VolumeImport {
 }
 
 extension Warren_V1_Task {
-  /// Whether the task must stay on its node, usually because its data is there. Mirrors `ClusterTask.isPinned`.
+  /// Whether the task must stay on its node, usually because its data is there. The manager marks that data
+  /// while the node is drained or down.
   package var isPinned: Bool {
     let spread = paths.filter(\.spread).map(\.target)
     let createsPath = spec.container.mounts.contains { $0.create && !$0.readOnly && !spread.contains($0.target) }

@@ -35,6 +35,9 @@ package nonisolated struct Warren_V1_ForecastLossRequest: Sendable {
   /// list only what stops, or starts without its data
   package var onlyHarm: Bool = false
 
+  /// the drain first moves the node's volumes
+  package var moveVolumes: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -59,6 +62,9 @@ package nonisolated struct Warren_V1_NodeLoss: Sendable {
 
   /// the worst first
   package var effects: [Warren_V1_LossEffect] = []
+
+  /// Of a drain: why the node could not be turned off afterwards, with a line for each service. At most 20.
+  package var drainObstacles: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -155,7 +161,7 @@ fileprivate nonisolated let _protobuf_package = "warren.v1"
 
 nonisolated extension Warren_V1_ForecastLossRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ForecastLossRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}drain\0\u{3}only_harm\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}drain\0\u{3}only_harm\0\u{3}move_volumes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -166,6 +172,7 @@ nonisolated extension Warren_V1_ForecastLossRequest: SwiftProtobuf.Message, Swif
       case 1: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.drain) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.onlyHarm) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.moveVolumes) }()
       default: break
       }
     }
@@ -181,6 +188,9 @@ nonisolated extension Warren_V1_ForecastLossRequest: SwiftProtobuf.Message, Swif
     if self.onlyHarm != false {
       try visitor.visitSingularBoolField(value: self.onlyHarm, fieldNumber: 3)
     }
+    if self.moveVolumes != false {
+      try visitor.visitSingularBoolField(value: self.moveVolumes, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -188,6 +198,7 @@ nonisolated extension Warren_V1_ForecastLossRequest: SwiftProtobuf.Message, Swif
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.drain != rhs.drain {return false}
     if lhs.onlyHarm != rhs.onlyHarm {return false}
+    if lhs.moveVolumes != rhs.moveVolumes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -195,7 +206,7 @@ nonisolated extension Warren_V1_ForecastLossRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_NodeLoss: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeLoss"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{3}keeps_quorum\0\u{1}effects\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{3}keeps_quorum\0\u{1}effects\0\u{3}drain_obstacles\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -206,6 +217,7 @@ nonisolated extension Warren_V1_NodeLoss: SwiftProtobuf.Message, SwiftProtobuf._
       case 1: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self._keepsQuorum) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.effects) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.drainObstacles) }()
       default: break
       }
     }
@@ -225,6 +237,9 @@ nonisolated extension Warren_V1_NodeLoss: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.effects.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.effects, fieldNumber: 3)
     }
+    if !self.drainObstacles.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.drainObstacles, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -232,6 +247,7 @@ nonisolated extension Warren_V1_NodeLoss: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs._keepsQuorum != rhs._keepsQuorum {return false}
     if lhs.effects != rhs.effects {return false}
+    if lhs.drainObstacles != rhs.drainObstacles {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -573,6 +573,12 @@ package nonisolated struct Warren_V1_Node: @unchecked Sendable {
     set {_uniqueStorage()._flaps = newValue}
   }
 
+  /// The paths that some service requires, and that the node lacks. Sorted.
+  package var missingPaths: [String] {
+    get {_storage._missingPaths}
+    set {_uniqueStorage()._missingPaths = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1385,7 +1391,7 @@ nonisolated extension Warren_V1_AddressState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Node"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{3}image_support\0\u{3}reboot_deadline\0\u{3}down_at\0\u{1}followers\0\u{1}reserved\0\u{3}returned_at\0\u{1}flaps\0\u{2}\u{4}faults\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{3}image_support\0\u{3}reboot_deadline\0\u{3}down_at\0\u{1}followers\0\u{1}reserved\0\u{3}returned_at\0\u{1}flaps\0\u{3}missing_paths\0\u{2}\u{3}faults\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1422,6 +1428,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _reserved: Warren_V1_Resources? = nil
     var _returnedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _flaps: UInt32 = 0
+    var _missingPaths: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1466,6 +1473,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _reserved = source._reserved
       _returnedAt = source._returnedAt
       _flaps = source._flaps
+      _missingPaths = source._missingPaths
     }
   }
 
@@ -1517,6 +1525,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 34: try { try decoder.decodeSingularMessageField(value: &_storage._reserved) }()
         case 35: try { try decoder.decodeSingularMessageField(value: &_storage._returnedAt) }()
         case 36: try { try decoder.decodeSingularUInt32Field(value: &_storage._flaps) }()
+        case 37: try { try decoder.decodeRepeatedStringField(value: &_storage._missingPaths) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._faults) }()
         default: break
         }
@@ -1629,6 +1638,9 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if _storage._flaps != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._flaps, fieldNumber: 36)
       }
+      if !_storage._missingPaths.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._missingPaths, fieldNumber: 37)
+      }
       try { if let v = _storage._faults {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
@@ -1675,6 +1687,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._reserved != rhs_storage._reserved {return false}
         if _storage._returnedAt != rhs_storage._returnedAt {return false}
         if _storage._flaps != rhs_storage._flaps {return false}
+        if _storage._missingPaths != rhs_storage._missingPaths {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -12,15 +12,16 @@ struct NodeDrain: AsyncParsableCommand {
     commandName: "drain", abstract: "Move a node's tasks to other nodes, and place no new ones there.",
     discussion: example(
       "warren node drain edge-3", "warren node drain edge-3 --dry-run", "warren node drain edge-3 --deadline 1m",
-      note: "Where possible a task runs until its replacement does. 'warren node activate' ends the drain. "
+      note: "It refuses if a service would stop or keep its data there, so the node can be turned off afterwards. "
+        + "Where possible a task runs until its replacement does. 'warren node activate' ends the drain. "
         + "The managers finish it without this command; run it again to follow. "
         + "Ctrl-C cancels it only while volumes move."))
 
   @Argument(help: "Id of the node.", completion: .nodeNames) var id: String
   @Option(durationHelp: "Stop the remaining tasks after this time, replaced or not; 0 for at once (default: 5m).")
   var deadline: Duration?
-  @Flag(help: "First move its volumes to other nodes. Without this, tasks whose data is here stay and keep running.")
-  var moveVolumes = false
+  @Flag(help: "First move its volumes to other nodes.") var moveVolumes = false
+  @Flag(help: "Drain even if a service stops, or stays and keeps running beside its data.") var force = false
   @Flag(help: "Only show what would move, stay or stop.") var dryRun = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var waiting: WaitOptions
@@ -31,7 +32,12 @@ struct NodeDrain: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       if dryRun { return try await preview(client) }
-      await warnOfStops(client)
+      if force {
+        await warnOfStops(client)
+      } else {
+        try await client.requireSafeDrain(of: id, movesVolumes: moveVolumes, options.callOptions)
+      }
+      let tasks = try await client.allTasks(service: "", node: id, currentOnly: true, options.callOptions)
       let serviceWait = moveVolumes ? waiting.serviceWait(client, options.settings) : nil
       var findings: [Finding] = []
       if moveVolumes {
@@ -47,10 +53,7 @@ struct NodeDrain: AsyncParsableCommand {
       let isDrained = waiting.detach ? false : try await wait(for: node, client)
       let reasons = Dictionary(findings.filter { $0.kind == .kept }.map { ($0.object.name, $0.text) }) { $1 }
       try await sayWhatStays(on: node.id, reasons, client)
-      if !waiting.detach, let stopped = try? await client.status(options.callOptions).drainedServices, !stopped.isEmpty
-      {
-        Terminal.warn("the drain has stopped \(stopped.abridgedList); to undo it: warren node activate \(node.id)")
-      }
+      if !waiting.detach { try await confirm(drainOf: node.id, services: Set(tasks.map(\.serviceName)), client) }
       if let warning = try await client.clusterNodes(options.callOptions).quorumWarning(forRebootOf: NodeID(node.id)) {
         Terminal.warn(warning)
       }
@@ -60,19 +63,30 @@ struct NodeDrain: AsyncParsableCommand {
   }
 
   private func preview(_ client: WarrenClient) async throws {
-    let loss = try await client.loss(of: id, isDrain: true, options.callOptions)
+    let loss = try await client.loss(of: id, isDrain: true, movesVolumes: moveVolumes, options.callOptions)
     try format.print(loss, id: loss.nodeID, text: LossText.render(loss, event: "is drained", inFull: false))
-    if moveVolumes, !loss.names(with: .stays).isEmpty {
-      Terminal.note("note: this is the drain without --move-volumes, which moves what stays where a node can take it")
+    if !force, !loss.drainObstacles.isEmpty { Terminal.note("note: without --force, this drain is refused") }
+  }
+
+  /// A forced drain goes on without a forecast, which a node that is down does not give.
+  private func warnOfStops(_ client: WarrenClient) async {
+    let loss = try? await client.loss(
+      of: id, isDrain: true, movesVolumes: moveVolumes, onlyHarm: true, options.callOptions)
+    for effect in loss?.effects ?? [] where effect.outcome == .stops && effect.kind != "host" {
+      Terminal.safeNote("warning: the drain will stop \(effect.name): \(effect.reason)")
     }
   }
 
-  /// A drain goes on without a forecast, which a node that is down does not give.
-  private func warnOfStops(_ client: WarrenClient) async {
-    let effects = (try? await client.loss(of: id, isDrain: true, onlyHarm: true, options.callOptions).effects) ?? []
-    for effect in effects where effect.outcome == .stops && effect.kind != "host" {
-      Terminal.safeNote("warning: the drain will stop \(effect.name): \(effect.reason)")
-    }
+  /// Fails if the drain has not gone as forecast, as when a move failed.
+  /// - Parameter services: those that had a task on the node.
+  private func confirm(drainOf node: String, services: Set<String>, _ client: WarrenClient) async throws {
+    let stopped = try await client.status(options.callOptions).drainedServices.filter(services.contains)
+    var problems = stopped.isEmpty ? [] : ["the drain has stopped \(stopped.abridgedList)"]
+    if !force { problems += try await client.drainObstacles(of: node, movesVolumes: false, options.callOptions) }
+    if problems.isEmpty { return }
+    let text = "\(problems.joined(separator: "; ")); to undo it: warren node activate \(node)"
+    guard force else { throw WarrenError(.failedPrecondition, "node \(node) is draining, but still needed; \(text)") }
+    Terminal.warn(text)
   }
 
   /// Drains the node and moves its volumes. Returns a report of which volumes moved, or nil with `--detach`.

@@ -33,6 +33,7 @@ struct TaskRow: ListDisplayable {
     guard words.isEmpty, !task.status.state.isTerminal, let node else { return words }
     if node.state == .down {
       let state = "node \(node.id) is \(node.statusWord)"
+      if !task.volumeNote.isEmpty { return "\(state); \(task.volumeNote)" }
       return state + (task.isPinned ? "; it waits, because \(task.pinnedData) is there" : "")
     }
     guard task.status.state == .running else { return node.runtimeProblem }

@@ -7,8 +7,11 @@ import WarrenProto
 
 struct TaskStop: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "stop", abstract: "Stop a one-off command or the run of a job.",
-    discussion: example("warren task stop 3kq9"))
+    commandName: "stop", abstract: "Stop a one-off command or the run of a job, or give up a task on a lost node.",
+    discussion: example(
+      "warren task stop 3kq9",
+      note: "A task that must not run twice is not replaced while its node is down. "
+        + "Give it up only if that machine is off."))
 
   @Argument(help: "Id of the task, or its first characters.", completion: .taskNames) var id: String
   @OptionGroup var options: GlobalOptions

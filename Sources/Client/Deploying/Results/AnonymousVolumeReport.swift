@@ -23,11 +23,11 @@ struct AnonymousVolumeReport {
 
   var notes: [String] {
     var notes: [String] = []
-    if let first = paths.first, !isPinned, !spec.isGlobal, !spec.disposable {
+    if let first = paths.first, !isPinned, spec.replicated.replicas > 1, !spec.disposable {
       let isOfStack = spec.labels[ServiceSpec.stackLabel] != nil
       let advice = isOfStack ? "a named volume at \(first)" : "a named volume (--mount NAME:\(first)) or --pin"
       notes.append(
-        "\(spec.name) keeps \(paths.joined(separator: ", ")) in anonymous volumes, which a failover leaves behind; "
+        "\(spec.name) keeps \(paths.joined(separator: ", ")) in anonymous volumes, which a replica leaves behind if its node is lost; "
           + "\(advice) keeps it with its data")
     }
     let mounts = spec.task.container.mounts.filter { !$0.source.isEmpty && !$0.readOnly }

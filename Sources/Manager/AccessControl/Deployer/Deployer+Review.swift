@@ -63,7 +63,8 @@ extension Deployer {
     refused.add(change.gained + change.unpublished)
     for (old, new) in changed {
       if let new, !new.deleting {
-        refused.add(ServiceLimits.violations(from: old?.spec, to: new.spec), of: new.spec.name)
+        let hasData = view.volumes.contains { $0.owner?.isOf(new) == true && $0.hasData }
+        refused.add(ServiceLimits.violations(from: old?.spec, to: new.spec, hasData: hasData), of: new.spec.name)
         refused.add(change.eventualGains(of: new))
       } else if let old {
         refused.add(ServiceLimits.obstaclesToRemoval(of: old.spec), of: old.spec.name)

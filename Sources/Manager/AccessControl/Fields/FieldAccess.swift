@@ -108,7 +108,7 @@ enum FieldAccess {
     FindLayerResponse: found
     Finding: kind severity object node_id position text path remedy
     FloatingAddress: ip subnet
-    ForecastLossRequest: node_id drain only_harm
+    ForecastLossRequest: node_id drain only_harm move_volumes
     GRPCProbe: port service
     GetCallerResponse: name role browser methods expires_at renew_at
     GetClusterInfoResponse: cluster_id leader_id leader_address servers commit_index version authority
@@ -196,11 +196,11 @@ enum FieldAccess {
     Node: id meta roles labels availability description state message api_address raft_address runtime_problem keys
       member_id drain_deadline authority leaving forced keys_since drained_by_administrator disk_pressure faults
       clock_problem blocks relay_lane network_problem restart_deadline restarts_for_role -image_support
-      reboot_deadline down_at returned_at flaps -followers
+      reboot_deadline down_at returned_at flaps -followers -missing_paths
       reserved
     NodeDescription: hostname os architecture resources runtime_version warren_version kernel feature_level underlay
       own_ports data_directory floating_address devices boot_id outage started_at absent_since
-    NodeLoss: node_id keeps_quorum effects
+    NodeLoss: node_id keeps_quorum effects -drain_obstacles
     LossEffect: kind name stack verdict cause reason advice writes_at_stake awaits gap node_ids
     LossSummary: computed_at outdated losses omitted
     NodeDevices: paths cdi problems

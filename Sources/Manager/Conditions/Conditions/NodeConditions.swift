@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import DataRules
 import ManagerCore
 import Orchestration
 
@@ -63,12 +64,17 @@ enum NodeConditions {
       condition.nextStep = "its disk at \(disk.directory) had stalled; see 'dmesg' on \(node.id), and check that disk"
     }
     let blocking = view.tasks(onNode: node.id).filter {
-      $0.run?.isJob == true && $0.run?.timeout == .zero && $0.isMeantToRun && !$0.status.state.isTerminal
+      $0.run?.isJob == true && !$0.isStep && $0.run?.timeout == .zero && $0.isMeantToRun && !$0.status.state.isTerminal
     }
     for run in blocking.sorted(on: \.serviceName).prefix(3) {
       condition.nextStep +=
         "; job \(run.serviceName) waits for its run there: if that machine is off, "
         + "run 'warren task stop \(run.id)'"
+    }
+    let unconfirmed = view.tasks(onNode: node.id).filter { UnconfirmedTasks.isAwaited($0, in: view) }
+    for task in unconfirmed.sorted(on: \.displayName).prefix(3) {
+      condition.nextStep +=
+        "; \(task.displayName) must not run twice: if that machine is off, run 'warren task stop \(task.id)'"
     }
     condition.detail = node.message
     condition.sendsDetail = true

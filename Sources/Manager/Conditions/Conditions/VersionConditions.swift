@@ -7,7 +7,7 @@ enum VersionConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     let view = inputs.view
     let workers = view.nodes.filter { $0.isOutdated && !$0.holdsLog && $0.state == .ready }
-    return outdatedManagers(in: view) + workers.map { pausedWorker($0) }
+    return outdatedManagers(in: view) + workers.map { pausedWorker($0, in: view) }
   }
 
   private static func outdatedManagers(in view: StoreView) -> [Condition] {
@@ -22,10 +22,14 @@ enum VersionConditions {
     return [condition]
   }
 
-  private static func pausedWorker(_ node: ClusterNode) -> Condition {
-    node.warning(
+  private static func pausedWorker(_ node: ClusterNode, in view: StoreView) -> Condition {
+    let behind = view.tasks(onNode: node.id).filter {
+      $0.isMeantToRun && $0.run == nil && view.service($0.serviceID)?.revision != $0.revision
+    }
+    let waiting = behind.isEmpty ? "" : ": \(behind.map(\.displayName).sorted().abridgedList)"
+    return node.warning(
       "node-outdated",
-      "is older than \(FeatureLevel.previousRelease), so it gets no new task, and updates of its tasks wait",
+      "is older than \(FeatureLevel.previousRelease), so it gets no new task, and updates of its tasks wait\(waiting)",
       next: "upgrade Warren on \(node.id), by hand or with 'warren cluster upgrade'")
   }
 }

@@ -185,7 +185,7 @@ extension DataPlan {
     if let advice = group.records.compactMap(view.failoverAdvice).first {
       throw WarrenError(.failedPrecondition, "\(record.name) was not released; \(advice)")
     }
-    guard let target = group.candidates(now: now).first else {
+    guard let target = group.candidates().first else {
       throw WarrenError(
         .failedPrecondition,
         "\(record.name) was not released; no other node has its file system mounted and can run its services, or they "

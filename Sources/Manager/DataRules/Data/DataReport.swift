@@ -166,7 +166,10 @@ struct DataReport {
     if record.nodeID.flatMap(view.node)?.isRebooting == true, !isExcluded {
       return record.finding(.dataMissing, "\(start), which is rebooting; its task waits")
     }
-    let waits = record.kind != .anonymous || record.standby != nil || survey.lacks(record)
+    let isTied =
+      !isExcluded && record.nodeID.flatMap(view.node) != nil
+      && view.service(named: data.service)?.spec.limitOfAnonymousVolumes == .loss
+    let waits = record.kind != .anonymous || record.standby != nil || survey.lacks(record) || isTied
     let text = "\(start), \(problem); its task \(waits ? "waits" : "may start without it")"
     guard isExcluded else {
       guard waits, record.nodeID.flatMap(view.node)?.state != .ready else { return record.finding(.dataMissing, text) }

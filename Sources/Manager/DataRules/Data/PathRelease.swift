@@ -77,7 +77,8 @@ struct PathRelease {
           + "to give that up, deploy its Compose file with --use-local \(origin.path) first")
     }
     let held = view.placedTasks(of: service).filter {
-      $0.slot > 0 && $0.paths.contains(where: \.pins) && view.isLost($0.nodeID ?? "")
+      view.isLost($0.nodeID ?? "")
+        && view.ties(of: $0).holding(against: .loss).contains { $0.data?.path.isEmpty == false }
     }
     try VolumeRecords.stop(held, now: now, in: &transaction)
     return try leave(service.slots, because: .release, in: &transaction) { view.isLost($1.nodeID ?? "") }

@@ -20,18 +20,22 @@ package struct RestorePlacement {
   package func node(for records: [ClusterVolume], from home: NodeID?, confirmed: NodeID? = nil) throws(WarrenError)
     -> NodeID
   {
-    let tied = graph.sameNode(as: records).records
+    let group = graph.sameNode(as: records)
+    let tied = group.records
+    // The node constraints that a deploy added for relative paths are rewritten when those paths move.
+    let fit = Fit(group.users, moving: tied)
     let given = confirmed ?? request.node ?? (records + tied).compactMap(\.nodeID).first(where: view.isReady)
     let workers = view.nodes.filter { $0.isWorker }.map(\.id).sorted()
     let candidates = given.map { [$0] } ?? workers
-    let possible = candidates.filter { obstacle(on: $0, to: records, with: tied) == nil }
-    let services = graph.services(using: tied)
-    let equipped = possible.filter { view.node($0)?.hardwareObstacle(to: services) == nil }
-    let fitting = equipped.isEmpty ? possible : equipped
+    let possible = candidates.filter { obstacle(on: $0, to: records, with: tied, fit) == nil }
+    func nodes(waiving waived: Set<Fit.Waiver>) -> [NodeID] {
+      possible.compactMap(view.node).filter { view.obstacle(to: fit, on: $0, waiving: waived) == nil }.map(\.id)
+    }
+    let fitting = [[], [.room]].lazy.map(nodes).first { !$0.isEmpty } ?? possible
     if let node = fitting.first(where: { $0 == home }) ?? view.emptiestNode(where: { fitting.contains($0.id) }) {
       return node
     }
-    let reasons = candidates.prefix(5).compactMap { obstacle(on: $0, to: records, with: tied) }
+    let reasons = candidates.prefix(5).compactMap { obstacle(on: $0, to: records, with: tied, fit) }
     throw WarrenError(
       .failedPrecondition,
       "no node can take \(records.map(\.name).joined(separator: ", ")); "
@@ -53,7 +57,7 @@ package struct RestorePlacement {
         + "leave --node out, and use 'warren volume move' afterwards")
   }
 
-  private func obstacle(on id: NodeID, to records: [ClusterVolume], with tied: [ClusterVolume]) -> String? {
+  private func obstacle(on id: NodeID, to records: [ClusterVolume], with tied: [ClusterVolume], _ fit: Fit) -> String? {
     guard let node = view.node(id) else { return "node \(id) has been removed" }
     if let reason = node.outdatedReason { return reason }
     let arriving = records.filter { $0.nodeID != id }
@@ -68,21 +72,14 @@ package struct RestorePlacement {
         return "a global service mounts it only on node \(home) (--as NEW gives a copy)"
       }
     }
-    // Ignore the node constraints that a deploy added for relative paths, since they are rewritten when data moves.
-    let own = tied.filter { $0.kind == .relativePath }.map(\.nodeConstraint)
-    for spec in graph.services(using: tied).map(\.spec) {
-      if spec.mode == .global, let other = arriving.compactMap(\.nodeID).first {
-        return "the global service \(spec.name) mounts it only on node \(other) (--as NEW gives a copy)"
-      }
-      let broken = spec.task.placement.constraints.first {
-        !own.contains($0) && (try? Constraint(parsing: $0).matches(node)) != true
-      }
-      if let broken { return "\(spec.name) may not run on node \(id) (\(broken))" }
-    }
-    // Check hardware only if the data's current node is up. Data from a lost node must be restored in any case.
-    if arriving.contains(where: { view.isReady($0.nodeID) }),
-      let obstacle = node.hardwareObstacle(to: graph.services(using: tied))
+    if let global = graph.services(using: tied).first(where: { $0.spec.mode == .global }),
+      let other = arriving.compactMap(\.nodeID).first
     {
+      return "the global service \(global.spec.name) mounts it only on node \(other) (--as NEW gives a copy)"
+    }
+    // Data from a lost node must be restored in any case, also where its services cannot start yet.
+    let isLost = !arriving.contains { view.isReady($0.nodeID) }
+    if let obstacle = view.obstacle(to: fit, on: node, waiving: isLost ? [.room, .equipment, .platform] : []) {
       return obstacle
     }
     let taken = view.volumes.filter { $0.nodeID == id }.compactMap(\.hostPath)

@@ -193,12 +193,9 @@ struct SharedPaths {
       else { return nil }
       let group = WriterGroup(of: record, graph: graph, in: view)
       guard !group.records.contains(where: { $0.standby != nil }) else { return nil }
-      let outcome =
-        group.leavesLostNode
-        ? "starts on another node, although the old one may only be cut off and still write"
-        : "waits for it, since it may only be cut off and still write"
       let text =
-        "if its node is lost, \(service.spec.name) \(outcome); \(SharedRecords.standbyAdvice(for: record, service))"
+        "if its node is lost, \(service.spec.name) waits for it, since it may only be cut off and still write; "
+        + SharedRecords.standbyAdvice(for: record, service)
       return Finding(.standby, ObjectName(.service, service.spec.name), text: text)
     }
   }

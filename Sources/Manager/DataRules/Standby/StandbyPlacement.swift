@@ -14,6 +14,7 @@ package struct StandbyPlacement {
   let view: StoreView
 
   package let graph: DataGraph
+  private let fit: Fit
 
   /// - Parameter graph: the view's graph, if the caller has already built it.
   package init(_ start: [ClusterVolume], user: DataGraph.User? = nil, graph: DataGraph? = nil, in view: StoreView) {
@@ -33,6 +34,8 @@ package struct StandbyPlacement {
     }
     users = group.users
     services = group.users.map(\.service).distinct(by: \.id)
+    // A failover rewrites the node constraint that a deploy added for a relative path.
+    fit = Fit(group.users, moving: records.filter { $0.shared == nil })
   }
 
   /// The node with the data, or nil until the data is first used.
@@ -52,7 +55,7 @@ package struct StandbyPlacement {
         return "node \(id) does not have the file system of \(record.name) mounted"
       }
     }
-    return view.node(id)?.runtimeProblem.isEmpty == false ? "node \(id) cannot use its container runtime" : nil
+    return nil
   }
 
   /// Like `obstacle(on:)`, but accepts a node that is down, draining or outdated, since that is expected to end.
@@ -63,44 +66,22 @@ package struct StandbyPlacement {
     if let record = records.first(where: { $0.shared?.isProven(on: id) == false }) {
       return "node \(id) does not share \(record.hostPath ?? record.name)"
     }
-    let paths = Set(records.filter { $0.isPath && $0.shared == nil }.map(\.id))
-    for user in users {
-      // Ignore the node constraint that a deploy added for a relative path, since a failover rewrites it.
-      let hasPath = user.uses.contains { paths.contains(graph.outermost($0.record).id) }
-      let own = hasPath ? "\(RelativePaths.constraint)\(primary ?? "")" : ""
-      let broken = user.service.spec.task.placement.brokenConstraint(on: node, ignoring: [own])
-      if let broken { return "\(user.service.spec.name) may not run on node \(id) (\(broken))" }
-    }
-    return node.platformObstacle(to: services)
+    return fit.obstacle(on: node, waiving: [.state, .equipment, .room])
   }
 
-  /// Why the node's hardware cannot run the services, or nil. The node can still be a standby, because a device such as
-  /// a USB stick can be moved there after a failure.
-  package func hardwareObstacle(on id: NodeID) -> String? { view.node(id)?.hardwareObstacle(to: services) }
+  /// The device or path that the services need and the node lacks, or nil. The node can still be a standby, because a
+  /// device such as a USB stick can be moved there after a failure.
+  package func hardwareObstacle(on id: NodeID) -> String? {
+    view.node(id).flatMap { fit.obstacle(on: $0, waiving: [.state, .room]) }
+  }
 
   /// Why a service would not start after a failover to the node. The operator may override this only if the primary is
   /// lost.
   package func obstacleToServing(on id: NodeID) -> String? { obstacle(on: id) ?? hardwareObstacle(on: id) ?? tie }
 
-  /// Describes a device, host port, memory or CPU that the services need but `node` lacks, unless tasks make way.
+  /// What the services need and `node` lacks, unless tasks make way.
   package func shortage(on node: ClusterNode) -> String? {
-    if let obstacle = node.hardwareObstacle(to: services) { return obstacle }
-    let own = Set(services.map(\.id))
-    let others = view.tasks(onNode: node.id).filter {
-      !own.contains($0.serviceID) && $0.run == nil && $0.isMeantToRun && !$0.status.state.isTerminal
-    }
-    let ports = PortIndex(services.flatMap(\.spec.task.ports).filter { !$0.isMesh })
-    for task in others {
-      guard let port = task.spec.ports.compactMap(ports.conflict).first else { continue }
-      return "\(task.serviceName) has host port \(port.hostPort) on node \(node.id)"
-    }
-    let active = users.filter { $0.service.dataSlots.contains($0.slot) }
-    let needed = (active.map(\.service.spec.task) + others.map(\.spec)).map(\.reservations).reduce(Resources(), +)
-    let total = node.description.resources
-    let isShort = [\Resources.memoryBytes, \.nanoCPUs].contains {
-      total[keyPath: $0] > 0 && needed[keyPath: $0] > total[keyPath: $0]
-    }
-    return isShort ? "node \(node.id) has too little memory or CPU for the reservations" : nil
+    fit.obstacle(on: node, beside: view.tasks(onNode: node.id), waiving: [.state])
   }
 
   /// The best node for a new standby.
@@ -109,7 +90,7 @@ package struct StandbyPlacement {
     let architecture = primary.flatMap(view.node)?.description.architecture
     func rank(_ node: ClusterNode) -> [Int] {
       let drawbacks = [
-        node.id == last, node.hardwareObstacle(to: services) != nil,
+        node.id == last, hardwareObstacle(on: node.id) != nil,
         node.description.architecture != architecture, shortage(on: node) != nil,
         policy.failover == .auto && !view.quorumSurvives(node.id), !node.diskPressure.isEmpty,
       ]

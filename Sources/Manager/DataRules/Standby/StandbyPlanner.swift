@@ -99,7 +99,8 @@ package struct StandbyPlanner {
     if let current, placement.lastingObstacle(on: current.id) == nil {
       let isRetired = current.availability == .drain && current.drainedByAdministrator
       let isLongAway = now - current.meta.updatedAt > min(Self.longestAbsence, group.policy.maxLoss)
-      if current.absence == nil || !isRetired && !isLongAway { return current.id }
+      let isInService = current.state == .ready && !current.isRebooting && current.availability == .active
+      if isInService || !isRetired && !isLongAway { return current.id }
     }
     // A copy on a node that cannot run the services is better than none.
     return placement.bestNode(for: group.policy) ?? current?.id

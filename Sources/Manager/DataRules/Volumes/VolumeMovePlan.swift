@@ -49,6 +49,7 @@ package struct VolumeMovePlan: Sendable {
       guard let anchor = anchors.first(where: { $0.nodeID != node?.id }) else { continue }
       throw refusal("\(user.displayName) also needs \(anchor.placeText); \(pathRemedy)")
     }
+    let fit = Fit(group.users)
     func obstacle(_ node: ClusterNode) -> String? {
       if let obstacle = node.obstacleToVolumes { return obstacle }
       if view.unfinishedOperation(.drainNode, of: node.id.rawValue) != nil { return "node \(node.id) is draining" }
@@ -56,11 +57,7 @@ package struct VolumeMovePlan: Sendable {
       if let record = shared.first(where: { $0.shared?.isUsable(on: node.id) == false }) {
         return "node \(node.id) does not have the file system of \(record.name) mounted"
       }
-      for user in group.users {
-        let broken = user.service.spec.task.placement.brokenConstraint(on: node)
-        if let broken { return "\(user.displayName) may not run on node \(node.id) (\(broken))" }
-      }
-      return node.hardwareObstacle(to: group.users.map(\.service))
+      return view.obstacle(to: fit, on: node)
     }
     if let node, node.id != volume.nodeID, let reason = obstacle(node) {
       throw refusal("\(reason); choose another node")
@@ -69,7 +66,9 @@ package struct VolumeMovePlan: Sendable {
     let preferred = node ?? standby.flatMap { obstacle($0) == nil ? $0 : nil }
     guard let chosen = preferred?.id ?? view.emptiestNode(where: { $0.id != volume.nodeID && obstacle($0) == nil })
     else {
-      throw refusal("no other node is ready, active and allowed by its users' constraints; see: warren node list")
+      let reasons = view.nodes.filter { $0.isWorker && $0.id != volume.nodeID }.sorted(on: \.id).compactMap(obstacle)
+      let parts = ["no other node can take it"] + reasons.prefix(3) + ["see: warren node list"]
+      throw refusal(parts.joined(separator: "; "))
     }
     // An outdated source could neither start the services again after a failure, nor put the original in its trash.
     if chosen != volume.nodeID, let reason = volume.nodeID.flatMap(view.node)?.outdatedReason { throw refusal(reason) }
@@ -86,17 +85,7 @@ extension ClusterNode {
   }
 
   /// Why the node cannot be given a volume.
-  package var obstacleToVolumes: String? {
-    if !isWorker { return "node \(id) runs no containers" }
-    return outdatedReason ?? absence
-  }
-
-  /// Why the node is out of service for now.
-  var absence: String? {
-    if isRebooting { return "node \(id) is rebooting" }
-    if state != .ready { return "node \(id) is down" }
-    return availability == .active ? nil : "node \(id) is draining"
-  }
+  package var obstacleToVolumes: String? { Fit([ClusterTask]()).obstacle(on: self) }
 }
 
 extension StoreView {

@@ -167,10 +167,7 @@ package struct VolumeMover {
     let operation = try view.findOperation(id.rawValue)
     var node = try view.findNode(NodeID(operation.subject))
     let kept = Set(operation.findings.filter { $0.kind == .kept }.map(\.object.name))
-    let left = view.volumes.filter {
-      $0.nodeID == node.id && !$0.isPath && $0.shared == nil && $0.disposal == nil && !kept.contains($0.name)
-        && !view.isCache($0)
-    }
+    let left = VolumeMoves.volumesToDrain(from: node.id, in: view).filter { !kept.contains($0.name) }
     // Wait while any of the node's volumes is locked, since it may have to move together with the next volume.
     if left.contains(where: { $0.transfer != nil }) { return .waitsForLock }
     if view.operation(copying: left.map(\.name), except: id) != nil { return .waitsForLock }

@@ -1,6 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 import ManagerCore
+import Orchestration
 
 /// Starts moves and drains. If the same operation is already in progress, that operation's id is returned.
 package enum VolumeMoves {
@@ -30,6 +31,34 @@ package enum VolumeMoves {
     operation.volumes = plan.volumes.map(\.name)
     if plan.volumes.isEmpty { operation.state = .succeeded }
     return try Operations.start(operation, in: &transaction)
+  }
+
+  /// The volumes that a drain with `--move-volumes` tries to move, in that order.
+  package static func volumesToDrain(from node: NodeID, in view: StoreView) -> [ClusterVolume] {
+    view.volumes.filter {
+      $0.nodeID == node && !$0.isPath && $0.shared == nil && $0.disposal == nil && !view.isCache($0)
+    }
+    .sorted(on: \.name)
+  }
+
+  /// Stores what a successful move would, for a forecast.
+  /// - Returns: false if the move would be refused, or the volume has left with another.
+  package static func simulateMove(
+    of id: VolumeID, from node: NodeID, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws -> Bool {
+    let view = transaction.view
+    guard let volume = view.volume(id), volume.nodeID == node,
+      let plan = try? VolumeMovePlan(moving: volume, to: nil, in: view)
+    else { return false }
+    try StandbyGroups.stopFollowers(of: plan.volumes, to: plan.target, now: now, in: &transaction)
+    for volume in plan.volumes.map(\.id).compactMap(transaction.view.volume) {
+      try Rebinding(because: .copy, now: now).repoint(volume, to: volume.dataID, on: plan.target, in: &transaction)
+    }
+    if let shared = plan.shared.first {
+      let writers = WriterGroup(of: shared, graph: DataGraph(view), in: transaction.view)
+      try writers.move(to: plan.target, now: now, in: &transaction)
+    }
+    return true
   }
 
   package static func startDrain(

@@ -142,11 +142,18 @@ package enum VolumeRecords {
     try stop(transaction.view.tasks(using: volumes), now: now, in: &transaction)
   }
 
+  /// A task on a node that is down counts as ended at once: the caller has fenced that node, or has the operator's word.
   package static func stop(_ tasks: [ClusterTask], now: Timestamp, in transaction: inout StoreTransaction) throws {
-    for var task in tasks where task.isMeantToRun {
-      task.desiredState = .shutdown
-      task.retiredAt = now
-      try transaction.put(task)
+    for old in tasks {
+      var task = old
+      if task.isMeantToRun {
+        task.desiredState = .shutdown
+        task.retiredAt = now
+      }
+      if let node = task.nodeID, task.isOccupying(node), transaction.view.isOnDownNode(task) {
+        task.orphan(because: "node \(node) is down", at: now)
+      }
+      if task != old { try transaction.put(task) }
     }
   }
 

@@ -168,8 +168,7 @@ package enum VolumeUsage {
     let names = view.volumes.filter { $0.nodeID == node.id && $0.shared == nil && !view.isCache($0) }.map(\.name)
     let list = names.abridged(to: 50)
     let pinned = view.tasks(onNode: node.id).filter {
-      $0.withoutDisposableVolumes(of: view.service($0.serviceID)?.spec).staysDuringDrain && $0.isMeantToRun
-        && !$0.status.state.isTerminal
+      $0.isMeantToRun && !$0.status.state.isTerminal && view.ties(of: $0).hold(against: .drain)
     }
     if !force, node.state == .ready, let task = pinned.map(\.displayName).min() {
       throw WarrenError(
@@ -187,8 +186,12 @@ package enum VolumeUsage {
         "node \(node.id) stays; the writers of \(waiting.map(\.name).sorted().abridgedList) would start elsewhere, "
           + "while its own may still write; turn it off, and use --force")
     }
-    return names.isEmpty
-      ? [] : ["these volumes stay on the disk of \(node.id): \(list); their tasks wait until 'warren volume release'"]
+    if names.isEmpty { return [] }
+    let hasAnonymous = view.volumes.contains { names.contains($0.name) && $0.kind == .anonymous && $0.standby == nil }
+    return [
+      "these volumes stay on the disk of \(node.id): \(list); their tasks wait until 'warren volume release'"
+        + (hasAnonymous ? ", but start without their anonymous volumes" : "")
+    ]
   }
 
   /// Returns the volume records that a worker's report changes: volumes that now have data, anonymous volumes that

@@ -5,10 +5,10 @@ package import Orchestration
 
 /// The shared records of one node that belong together, with the services that have to run beside them. Pure.
 ///
-/// 1. A group leaves a node that is draining, rebooting or excluded by a constraint. Its tasks stop, and only then do
-///    its records change their node.
-/// 2. It leaves a lost node at once if its mounts have always let it (`leavesLostNode`). With a standby, a failover
-///    moves it. Otherwise it waits, because the node may only be cut off.
+/// 1. A group leaves a node that is draining, rebooting or excluded by a constraint, unless a member has another tie
+///    (`Ties`). Its tasks stop, and only then do its records change their node.
+/// 2. It waits for a lost node, which may only be cut off, until that node is removed or the operator gives its tasks
+///    up. With a standby, a failover moves it.
 /// 3. While none of its tasks can be running, it goes to any node on which they fit.
 package struct WriterGroup {
   package let records: [ClusterVolume]
@@ -57,11 +57,6 @@ package struct WriterGroup {
     return touched
   }
 
-  /// Whether all writers have mounts that do not create their path. Such a task has never waited for a lost node.
-  package var leavesLostNode: Bool {
-    !records.contains { $0.standby != nil || !$0.isPath } && !users.contains { $0.service.spec.task.pinsSlots }
-  }
-
   private var services: [ClusterService] { users.map(\.service).distinct(by: \.id) }
 
   /// The tasks that may be using the data, apart from those that may do so from any node.
@@ -91,17 +86,13 @@ package struct WriterGroup {
     let tasks = tasks
     let node = view.node(home)
     let isMoving = records.contains { $0.shared?.isMoving == true }
-    // Only the present writers' mounts say that the group may leave. An earlier writer may have had the short syntax.
-    let isOnlyLong =
-      users.contains { $0.localUses.contains(where: \.writes) } && !tasks.contains(where: \.spec.pinsSlots)
-    let isLeftAtOnce =
-      node == nil || node?.isReadyOrRebooting == false && leavesLostNode && isOnlyLong
+    let isLeftAtOnce = node == nil
     if tasks.isEmpty, !isLeftAtOnce, !isMoving, mayBeWrittenUnseen(now: now) { return false }
     if tasks.isEmpty || isLeftAtOnce {
       let isWanted =
         isMoving || !tasks.isEmpty
         || services.map(\.id).flatMap(view.tasksAndRuns).contains { $0.status.state == .pending }
-      let nodes = isWanted ? candidates(now: now) : []
+      let nodes = isWanted ? candidates() : []
       guard let target = nodes.contains(home) ? home : nodes.first ?? (isMoving ? home : nil),
         isMoving || target != home
       else { return false }
@@ -114,7 +105,7 @@ package struct WriterGroup {
     let isSplit = tasks.contains { $0.isMeantToRun && $0.nodeID != home }
     // A run would not be repeated, so the group waits for its end.
     guard !tasks.contains(where: { $0.run != nil && $0.isMeantToRun }) || node.isRebooting,
-      isSplit || isLeft && !candidates(now: now).isEmpty
+      isSplit || isLeft && !candidates().isEmpty
     else { return false }
     for var record in records {
       record.shared?.isMoving = true
@@ -134,31 +125,39 @@ package struct WriterGroup {
   }
 
   /// The nodes that could run the whole group now, the best first.
-  package func candidates(now: Timestamp) -> [NodeID] {
+  package func candidates() -> [NodeID] {
     let isServed = records.allSatisfy { record in
       record.shared?.server.map { view.isReady($0) && view.node($0)?.isRebooting == false } ?? true
     }
     guard isServed, !users.contains(where: isTiedToHome) else { return [] }
-    let placement = StandbyPlacement(records, in: view)
-    let fitting = services.map { Set(Scheduler.nodes(fitting: $0, beside: view.tasks, nodes: view.nodes, now: now)) }
+    let fit = Fit(users)
     let standby = records.lazy.compactMap { view.standbyGroup(of: $0.id) }.first?.standbyNode
     let nodes = view.nodes.filter { node in
-      fitting.allSatisfy { $0.contains(node.id) } && !node.isOutdated && isFree(node.id)
-        && records.allSatisfy { $0.shared?.isUsable(on: node.id) == true } && placement.shortage(on: node) == nil
+      records.allSatisfy { $0.shared?.isUsable(on: node.id) == true } && isFree(node.id)
+        && view.obstacle(to: fit, on: node) == nil
     }
     return nodes.map { ($0.id == standby ? 0 : 1, view.expectedLoad(on: $0.id), $0.id) }.sorted { $0 < $1 }.map(\.2)
   }
 
-  /// Whether the slot has other data that keeps it on the node. A lost node's anonymous volumes are left behind.
+  /// Whether something other than shared storage keeps the slot on the group's node. The slot may have no task now, so
+  /// this asks about a stand-in that is bound to the slot's records.
   private func isTiedToHome(_ user: DataGraph.User) -> Bool {
-    let task = user.service.spec.task
-    if user.slot == 0 || task.pin { return true }
-    return user.localUses.contains { use in
-      guard use.record.shared == nil, use.record.nodeID == home else { return false }
-      if use.record.kind == .anonymous {
-        return view.node(home)?.isReadyOrRebooting == true || use.record.standby != nil
-      }
-      return true
+    if user.slot == 0 { return true }
+    let node = view.node(home)
+    var task = ClusterTask(nextOf: user.service, slot: user.slot)
+    for use in user.uses where use.record.shared != nil || use.record.nodeID == home {
+      let isLoose = use.record.kind == .anonymous && use.record.standby == nil
+      // The removal of its node gives an anonymous volume up.
+      if isLoose, node == nil { continue }
+      var binding = VolumeBinding(use.record, at: use.target, pins: !isLoose)
+      binding.isSpread = use.record.shared != nil
+      if use.record.isPath { task.paths.append(binding) } else { task.volumes.append(binding) }
+    }
+    // A standby that `volume update` has given lets the container move, like one in its file.
+    let hasStandby = records.contains { $0.standby != nil }
+    return Ties(of: task, service: user.service.spec).hold(against: Occasion(leaving: node)) { cause in
+      if case .mount = cause { return true }
+      return cause == .ownFiles && hasStandby
     }
   }
 

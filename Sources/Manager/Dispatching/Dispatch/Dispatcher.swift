@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import DataRules
 package import Logging
 package import ManagerCore
 import Metrics
@@ -218,8 +219,7 @@ package actor Dispatcher {
       registered = ReturningNodes.noteReturn(of: registered, stored: stored, now: store.now())
       if registered != stored { try transaction.put(registered) }
       let view = transaction.view
-      for other in ReturningNodes.expected(
-        with: stored, among: view.nodes, tasks: view.tasks(onNode:))
+      for other in ReturningNodes.expected(with: stored, among: view.nodes, tasks: view.tasks(onNode:), ties: view.ties)
       {
         try transaction.put(other)
       }

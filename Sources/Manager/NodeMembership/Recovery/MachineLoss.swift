@@ -1,6 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 import DataRules
+import Orchestration
 import Protection
 
 /// Adjusts the state that `Refounding` produced for `cluster restore --from`, when machines and their data are lost.
@@ -65,11 +66,9 @@ package struct MachineLoss: Sendable {
   package func excludedServices(in view: StoreView) -> [String] {
     guard !keepsWorkers, node.isWorker else { return [] }
     let own = view.node(node.id) ?? node
-    let relative = view.volumes.filter { $0.kind == .relativePath }
+    let paths = PathRecords(view.volumes)
     return view.services.compactMap { service in
-      let following = relative.filter { $0.lastUsers.contains { $0.service == service.spec.name } }
-        .map { "\(RelativePaths.constraint)\($0.nodeID ?? "")" }
-      let broken = service.spec.task.placement.brokenConstraint(on: own, ignoring: following)
+      let broken = paths.ownPlacement(of: service.spec.task).brokenConstraint(on: own)
       return broken.map { "\(service.spec.name) (\($0))" }
     }.sorted()
   }

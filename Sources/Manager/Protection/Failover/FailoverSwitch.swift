@@ -131,10 +131,7 @@ struct FailoverSwitch {
     let services = Set(StandbyPlacement(current, in: transaction.view).services.map(\.id))
     for var task in transaction.view.tasks(onNode: group.primary)
     where services.contains(task.serviceID) && !task.isMeantToRun && !task.status.state.isTerminal {
-      task.status.state = .orphaned
-      task.status.message = "node \(group.primary) \(fault.text)"
-      task.status.since = now
-      task.status.nextAttemptAt = nil
+      task.orphan(because: "node \(group.primary) \(fault.text)", at: now)
       try transaction.put(task)
     }
   }

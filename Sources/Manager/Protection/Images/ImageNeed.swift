@@ -95,10 +95,10 @@ package struct ImageNeed: Sendable {
     return able.first { $0 == service.spareImageNode } ?? able.min()
   }
 
+  /// Whether the node could run the service once it is up and has room.
   private func couldRun(_ node: ClusterNode) -> Bool {
-    let task = service.spec.task
-    return node.isWorker && !node.leaving && node.availability == .active && !node.isOutdated
-      && task.placement.allows(node.id, node) && node.hasHardware(for: task.container)
+    guard !node.leaving, node.availability == .active, !node.isOutdated else { return false }
+    return Fit([ClusterTask(nextOf: service, slot: 1)]).obstacle(on: node, waiving: [.state]) == nil
   }
 
   private static func takesSpares(_ node: ClusterNode) -> Bool {

@@ -1,14 +1,18 @@
 package import ClusterModel
 package import ClusterStore
+import DataRules
 
 package enum RunEnd {
   /// - Parameter control: the grace period and the signal, if the end is a stop that the run's client should accept.
   /// - Throws: `failedPrecondition` if the task is a service's replica rather than a one-off or scheduled run. An ended
-  ///   replica would just be replaced.
+  ///   replica would just be replaced, unless its slot waits to hear of its end (`UnconfirmedTasks`).
   package static func endRun(
     _ task: ClusterTask, removing: Bool, control: ServiceControl? = nil, now: Timestamp,
     in transaction: inout StoreTransaction
   ) throws {
+    if !removing, UnconfirmedTasks.isAwaited(task, in: transaction.view) {
+      return try UnconfirmedTasks.giveUp(task, now: now, in: &transaction)
+    }
     guard task.run != nil else {
       throw WarrenError(
         .failedPrecondition,

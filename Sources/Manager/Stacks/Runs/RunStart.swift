@@ -2,6 +2,7 @@ package import ClusterModel
 package import ClusterStore
 import DataRules
 import ManagerCore
+import Orchestration
 import WarrenAPI
 package import WarrenProto
 
@@ -56,6 +57,7 @@ package struct RunStart: Sendable {
     run.isOnlyContainer = stored.spec.holdsOnlyRun
     run.preferredNode = preferredNode(for: service, in: view)
     try Self.requireRoom(for: run, of: stored, in: view)
+    try Self.requireCurrentHome(of: stored, in: view)
 
     var task = ClusterTask(id: id, run, of: service, at: context.now)
     // Use revision 0 for a template that is not deployed, since a later deploy may reuse its revision number.
@@ -114,14 +116,24 @@ package struct RunStart: Sendable {
     }
   }
 
+  /// Leaves the room to the scheduler, since a run has its own ports.
   private static func fits(_ id: NodeID, _ service: ClusterService, in view: StoreView) -> Bool {
-    guard let node = view.node(id), node.isWorker else { return false }
-    return node.state == .ready && node.availability == .active && service.spec.allows(id, in: view)
+    let fit = Fit([ClusterTask(nextOf: service, slot: service.dataSlots.lowerBound)])
+    return view.node(id).map { fit.obstacle(on: $0, waiving: [.room]) == nil } ?? false
   }
 
   private static func firstNode(for service: ClusterService, in view: StoreView) throws -> NodeID {
     if let id = view.nodes.map(\.id).filter({ fits($0, service, in: view) }).min() { return id }
     throw WarrenError(.failedPrecondition, "nothing was run; \(service.spec.name) fits no node; see: warren node list")
+  }
+
+  /// A run beside data on an outdated node would wait until that node is upgraded.
+  private static func requireCurrentHome(of service: ClusterService, in view: StoreView) throws {
+    guard let task = view.wantedTasks(of: service).min(by: { $0.slot < $1.slot }),
+      let reason = task.nodeID.flatMap(view.node)?.outdatedReason,
+      view.ties(of: task).holding(against: .loss).contains(where: { $0.data?.isAnonymous == false && !$0.isSharedData })
+    else { return }
+    throw WarrenError(.failedPrecondition, "nothing was run; \(reason)")
   }
 
   private static func requireRoom(for run: TaskRun, of service: ClusterService, in view: StoreView) throws {

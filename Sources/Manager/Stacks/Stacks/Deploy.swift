@@ -224,6 +224,7 @@ package struct Deploy: Sendable {
   private func retire(_ service: ClusterService, in transaction: inout StoreTransaction) throws -> Finding {
     let object = ObjectName(.service, service.spec.name)
     if !prunes { return Finding(.orphaned, object, text: "the file no longer has \(object)") }
+    try UnconfirmedTasks.requireNone(toDelete: [service], in: transaction.view)
     var service = service
     service.deleting = true
     // Free the mesh ports now, since a declared service may publish one of them.

@@ -1,5 +1,6 @@
 package import ClusterModel
 import ClusterStore
+import DataRules
 import Orchestration
 import WarrenAPI
 import WarrenProto
@@ -16,10 +17,10 @@ extension StoreView {
     let goesOn = !service.isRolling || service.rollout?.state == .running && service.rollout?.isBlueGreen != true
     guard goesOn, service.isMeantToRun else { return nil }
     for task in placedTasks(of: service) where task.isMeantToRun && task.revision != service.revision {
-      guard let node = task.nodeID.flatMap(node), node.state == .ready, let reason = node.outdatedReason else {
-        continue
-      }
-      let message = "keeps running as it was; \(reason), and the update goes on"
+      guard let reason = task.nodeID.flatMap(node)?.outdatedReason else { continue }
+      // On a node that is down, only a task with data waits, and a global one is skipped.
+      if isOnDownNode(task), task.slot == 0 || !ties(of: task).hold(against: .loss) { continue }
+      let message = "keeps its earlier version; \(reason), and the update goes on"
       return DeployVerdict.Problem(name: task.displayName, message: message, isOwnWords: true)
     }
     return nil

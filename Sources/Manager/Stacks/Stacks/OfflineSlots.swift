@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import DataRules
 import ManagerCore
 import Orchestration
 
@@ -38,6 +39,11 @@ struct OfflineSlots {
       isOutOfSight = isOnlyThere && waiting == nil
       return
     }
+    // Such a task holds up its slot's update, or is the step that the update waits for.
+    let unconfirmed = view.tasksAndRuns(ofService: service.id).first {
+      ($0.revision != service.revision || $0.isStep || !$0.isMeantToRun) && UnconfirmedTasks.isAwaited($0, in: view)
+    }
+    if let task = unconfirmed, let node = task.nodeID.flatMap(view.node) { waiting = (task.displayName, [node]) }
     lazy var wouldGoTo = Self.placesIfAllWereUp(in: view, now: now)
     let slots = Dictionary(grouping: wanted.filter { $0.revision == service.revision }, by: \.slot)
     for (_, members) in slots.sorted(on: \.key) where members.allSatisfy({ !$0.isPlaced || view.isOnDownNode($0) }) {

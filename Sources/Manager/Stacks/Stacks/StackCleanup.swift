@@ -158,6 +158,8 @@ struct StackCleanup {
           kept.text += ", because it holds \(path); to delete it: warren volume delete \(volume.name)"
         } else if disposal != nil, !volume.isPath, let user = users[volume.id]?.first {
           kept.text += ", because service \(user) uses it"
+        } else if disposal == nil, let reason = volume.nodeID.flatMap(view.node)?.outdatedReason {
+          kept.text += ", but no task can start on it; \(reason)"
         }
         operation.findings.append(kept)
         continue

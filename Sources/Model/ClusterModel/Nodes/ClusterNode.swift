@@ -69,6 +69,8 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   /// Maps image names to whether the image exists for the node's platform. The leader checks images only in a cluster
   /// with mixed architectures. An image without an entry is assumed to work.
   package var imageSupport: [String: Bool] = [:]
+  /// The paths that some service requires and that this node lacks, although another node may have them.
+  package var missingPaths: Set<String> = []
   /// Sorted by checkout.
   package var followers: [Follower] = []
   package var unknown = UnknownFields()

@@ -93,7 +93,7 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
 
 extension Placement {
   /// The first constraint that the node does not meet. A constraint that cannot be parsed is never met.
-  package func brokenConstraint(on node: ClusterNode, ignoring ignored: [String] = []) -> String? {
-    constraints.first { !ignored.contains($0) && (try? Constraint(parsing: $0).matches(node)) != true }
+  package func brokenConstraint(on node: ClusterNode) -> String? {
+    constraints.first { (try? Constraint(parsing: $0).matches(node)) != true }
   }
 }

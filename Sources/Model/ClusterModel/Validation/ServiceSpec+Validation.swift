@@ -78,7 +78,7 @@ extension ServiceSpec {
         "each of the \(replicas) replicas needs a node of its own, because with the host's network only one can listen on \(port.displayText)"
       )
     }
-    return notes + [unpinnedBindNote].compactMap(\.self)
+    return notes
   }
 
   private func validateSize() throws(WarrenError) {

@@ -54,19 +54,3 @@ extension Mount {
     }
   }
 }
-
-extension ServiceSpec {
-  /// A warning for a writable bind mount whose data would be left behind if the task moved to another node.
-  var unpinnedBindNote: String? {
-    let namesNodes = task.placement.constraints.contains { text in
-      ["node.id", "node.hostname", "node.labels"].contains { text.contains($0) }
-    }
-    // Sockets and devices hold no data.
-    let mount = task.writableBinds.first { mount in
-      !["/run/", "/var/run/", "/dev/", "/sys/", "/proc/"].contains { "\(mount.source)/".hasPrefix($0) }
-    }
-    guard let mount, mode != .global, !task.pinsSlots, !namesNodes else { return nil }
-    return "it writes to \(mount.source) of its node, and finds that data on another only if the nodes share the path; "
-      + "otherwise use --pin, a node constraint or a volume"
-  }
-}

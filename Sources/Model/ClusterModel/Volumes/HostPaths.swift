@@ -28,6 +28,8 @@ extension Mount {
 extension TaskSpec {
   /// The host paths to which the template writes data.
   package var writtenPaths: [String] { writableBinds.compactMap(\.dataPath) }
+  /// The host paths that must exist before the task starts, because its mounts do not create them.
+  package var requiredPaths: [String] { container.mounts.filter { !$0.createsSource }.compactMap(\.dataPath) }
 }
 
 extension ClusterVolume {

@@ -20,16 +20,3 @@ extension ServiceSpec {
       "leave one of the two keys out, or keep that data in a named volume and set the key there")
   }
 }
-
-extension ClusterTask {
-  /// The task without the volumes that its service has declared a cache. Use it to ask what keeps the task on its node.
-  /// - Parameter service: the service's present spec. The declaration is not in the template, so it replaces no task.
-  package func withoutDisposableVolumes(of service: ServiceSpec?) -> ClusterTask {
-    guard service?.isDisposable == true else { return self }
-    var task = self
-    task.volumes.removeAll(where: \.isAnonymous)
-    task.status.anonymousVolumes = []
-    task.spec.container.mounts.removeAll(where: \.isAnonymousVolume)
-    return task
-  }
-}

@@ -39,24 +39,7 @@ package struct VolumeBinding: Hashable, Sendable {
 }
 
 extension ClusterTask {
-  /// Whether the slot's data keeps the task on its node, even when that node is down or draining.
-  package var isPinned: Bool {
-    let createsPath = spec.container.mounts.contains { $0.createsSource && !$0.readOnly && !isSpread(at: $0.target) }
-    return slot > 0 && (spec.pin || createsPath || (volumes + paths).contains(where: \.pins))
-  }
-
   package func isSpread(at target: String) -> Bool { (volumes + paths).contains { $0.isSpread && $0.target == target } }
-
-  /// The data that keeps the task on its node during a drain, but is left behind if the node is lost: the task's
-  /// anonymous volumes, and the paths that it writes to.
-  package var unpinnedData: [VolumeBinding] {
-    guard slot > 0, run == nil else { return [] }
-    let unbound = status.anonymousVolumes.filter { path in !volumes.contains { $0.target == path } }
-    return volumes.filter(\.isAnonymous) + paths.filter { spec.writtenPaths.contains($0.path) && !$0.isSpread }
-      + unbound.map { VolumeBinding(newAnonymousVolume(at: $0), at: $0, pins: false) }
-  }
-
-  package var staysDuringDrain: Bool { isPinned || !unpinnedData.isEmpty }
 
   /// Returns a new anonymous volume for the container path `target`. The result is deterministic, so the node and the
   /// managers compute the same record, and the node does not have to wait for a manager.

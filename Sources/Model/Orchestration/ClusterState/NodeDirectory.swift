@@ -3,11 +3,11 @@ package import ClusterModel
 /// The cluster's nodes by id, for the planners.
 package struct NodeDirectory: Sendable {
   let nodes: [NodeID: ClusterNode]
-  let hasOutdatedNode: Bool
+  let hasOutdatedOrDownNode: Bool
 
   package init(_ nodes: some Sequence<ClusterNode>) {
     self.nodes = nodes.indexed(by: \.id)
-    hasOutdatedNode = self.nodes.values.contains(where: \.isOutdated)
+    hasOutdatedOrDownNode = self.nodes.values.contains { $0.isOutdated || $0.state == .down }
   }
 
   subscript(id: NodeID) -> ClusterNode? { nodes[id] }

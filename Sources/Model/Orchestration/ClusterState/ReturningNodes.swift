@@ -13,7 +13,7 @@ package enum ReturningNodes {
   /// before `arrived` is given their tasks. They keep their `downAt` until they register.
   package static func expected(
     with arrived: ClusterNode?, among nodes: some Sequence<ClusterNode>,
-    tasks: (NodeID) -> [ClusterTask]
+    tasks: (NodeID) -> [ClusterTask], ties: (ClusterTask) -> Ties
   ) -> [ClusterNode] {
     guard let arrived, arrived.state == .down else { return [] }
     let others = nodes.filter { $0.isWorker && $0.id != arrived.id }
@@ -23,7 +23,8 @@ package enum ReturningNodes {
       let running = tasks(other.id).filter { $0.isMeantToRun && $0.status.isUp }
       if wereAllDown { return !running.isEmpty }
       guard let one = arrived.downAt, let another = other.downAt, !other.isRebooting else { return false }
-      return max(one - another, another - one) <= sameOutage && running.contains { $0.slot > 0 && !$0.isPinned }
+      return max(one - another, another - one) <= sameOutage
+        && running.contains { $0.slot > 0 && !ties($0).hold(against: .loss) }
     }.map { other in
       var node = other
       node.state = .ready

@@ -67,7 +67,7 @@ struct RunPlanner {
     // The run may still be active on the unreachable node. That node enforces the run's timeout, so the next run can
     // start without overlap once the timeout has passed.
     let limit = run.timeout + task.spec.container.stopGrace
-    return run.isAttached || task.isStep || run.timeout > .zero && hasPassed(limit, since: node.meta.updatedAt)
+    return run.isAttached || run.timeout > .zero && hasPassed(limit, since: node.meta.updatedAt)
   }
 
   private mutating func followSchedule(isHeld: Bool) {

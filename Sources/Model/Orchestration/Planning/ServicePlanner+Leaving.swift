@@ -19,7 +19,8 @@ extension ServicePlanner {
       return task.slot > 0 && (isFallback(task) || awaitsSite(of: node))
     }
     return task.revision == template.number
-      ? isDraining && task.slot > 0 && !task.writesSharedVolume : isReplacedLast(by: template, others)
+      ? isDraining && task.slot > 0 && !task.writesSharedVolume && !mustRunAlone(task)
+      : isReplacedLast(by: template, others)
   }
 
   /// Whether only nodes that are down, such as this one, may run the current revision. The update then waits for their

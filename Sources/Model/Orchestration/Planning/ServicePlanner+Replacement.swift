@@ -18,6 +18,7 @@ extension ServicePlanner {
   /// manager replaces a task in only three cases: the task has the wrong revision for its slot, its worker cannot run
   /// it, or its node is lost or no longer allowed.
   func verdict(on task: ClusterTask, _ template: Template, history: [ClusterTask]) -> Verdict {
+    if mayRunUnseen(task) { return .keep }
     if task.revision != template.number {
       // Keep a global service's outdated task while its node is down, because the task cannot move and may still be
       // serving. When the node returns, the worker stops the task before starting the replacement.
@@ -36,8 +37,10 @@ extension ServicePlanner {
     let rules = rules(of: task)
     guard let node = node(of: task), rules.allow(node) else { return .replace(due: now) }
     // The image does not support this node's platform, which the leader did not know when it placed the task.
-    if node.lacksPlatform(of: task.spec.container), !task.hasRun, !task.isPinned { return .replace(due: now) }
-    if isHeldByData(task) || service.appliedControl.isStopped { return .keep }
+    if node.lacksPlatform(of: task.spec.container), !task.hasRun, !ties(of: task).hold(against: .loss) {
+      return .replace(due: now)
+    }
+    if isTied(task) || service.appliedControl.isStopped { return .keep }
     // Replace a task on a down node only if another node is eligible. The container may still be running, and retiring
     // the task would stop it with nothing to take its place.
     if node.state == .down, task.slot > 0, hasAlternative(for: task) { return .replace(due: now) }
@@ -52,7 +55,7 @@ extension ServicePlanner {
   /// Whether the task crashes on its node alone, and its slot has not tried another node with this revision.
   func triesAnotherNode(_ task: ClusterTask, history: [ClusterTask]) -> Bool {
     guard isMovable, task.hasCrashedRepeatedly, task.nodeID.map(nodes.isUp) == true, hasAlternative(for: task),
-      !task.withoutDisposableVolumes(of: service.spec).isTiedToNode
+      !ties(of: task).hold(against: .rebalance)
     else { return false }
     let failsElsewhere = tasks.values.contains {
       $0.isMeantToRun && $0.nodeID != task.nodeID && $0.crashes.map { now - $0.lastAt < Self.seriesGap } == true
@@ -75,18 +78,10 @@ extension ServicePlanner {
   }
 
   /// Whether creating a replacement for the task makes sense. False if the task's node is down and the task cannot run
-  /// on any other node.
+  /// on any other node, or must not while it may still be running.
   func canMove(_ task: ClusterTask) -> Bool {
     guard let node = task.nodeID, !nodes.isUp(node) else { return true }
-    return !isHeldByData(task) && hasAlternative(for: task)
-  }
-
-  func hasAlternative(for task: ClusterTask) -> Bool {
-    let rules = rules(of: task)
-    return nodes.nodes.values.contains {
-      $0.id != task.nodeID && $0.state == .ready && !$0.isRebooting && $0.runtimeProblem.isEmpty && rules.allow($0)
-        && !$0.isOutdated && $0.hasHardware(for: task.spec.container)
-    }
+    return !isTied(task) && !mayRunUnseen(task) && hasAlternative(for: task)
   }
 
   /// The earliest time at which to replace a rejected task. The delay doubles with each rejection, from 1 s to 60 s, so

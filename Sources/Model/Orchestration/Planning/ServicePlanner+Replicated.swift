@@ -12,7 +12,7 @@ extension ServicePlanner {
     // A deploy assigns data only to slots 1 to `replicas`, but a scale-down may have left slots with higher numbers.
     // When the service first mounts data, drop each such slot after its task stops, so that a lower number replaces it.
     for (slot, members) in owned where slot > replicas && service.spec.task.mountsData {
-      guard !members.contains(where: { $0.isMeantToRun || $0.spec.mountsData || !$0.unpinnedData.isEmpty }) else {
+      guard !members.contains(where: { $0.isMeantToRun || $0.spec.mountsData || $0.hasData }) else {
         continue
       }
       kept.remove(slot)
@@ -44,7 +44,7 @@ extension ServicePlanner {
   /// anonymous volumes that an image declares.
   private var mayHaveData: Bool {
     service.spec.task.mountsData
-      || tasks.values.contains { !$0.unpinnedData.isEmpty || !$0.dataFindings.isEmpty }
+      || tasks.values.contains { $0.hasData || !$0.dataFindings.isEmpty }
   }
 
   /// The restart count of the slot's current tasks. Retired tasks are ignored.
@@ -72,4 +72,9 @@ extension TaskSpec {
   fileprivate var mountsData: Bool {
     pinsSlots || !writtenPaths.isEmpty || container.mounts.contains { $0.kind == .volume }
   }
+}
+
+extension ClusterTask {
+  /// A cache counts too, because it also belongs to a slot's number.
+  fileprivate var hasData: Bool { Ties(of: self, service: nil).holding(against: .drain).contains { $0.data != nil } }
 }

@@ -9,7 +9,7 @@ import ClusterModel
 /// 3. A slot is done when its new task is proven and its old task has stopped, or when its failure is tolerated.
 /// 4. At most `parallelism` slots are replaced at a time, with `delay` between them. Slots that are down go first.
 /// 5. A canary waits for promotion once its share of the slots is done. The rollout completes when all slots are done.
-/// 6. A slot on an outdated node keeps its revision until that node is upgraded, since no new task could start there.
+/// 6. Some slots keep or regain an earlier revision: see ServicePlanner+EarlierRevision.swift.
 ///
 /// The planner keeps no state, so any leader can take the next step. It derives each slot's progress from the slot's
 /// tasks and the service's `Rollout`.
@@ -71,6 +71,7 @@ extension ServicePlanner {
   func template(for slot: Slot) -> Template {
     if let task = pausedTask(of: slot) { return template(of: task) }
     guard service.isRolling, let rollout = service.rollout, !turn.contains(slot.key) else { return newTemplate }
+    if let task = servedTask(of: slot, rollout) { return template(of: task) }
     // Tasks that a scale-down removed no longer belong to the slot.
     let members = members(of: slot).filter { $0.desiredState != .remove }.sorted(by: Self.isRetiredLater)
     let wanted = members.filter(\.isMeantToRun)
@@ -94,14 +95,6 @@ extension ServicePlanner {
     // rollback moves to a revision that is known to work, so there the slot starts on the target revision.
     if rollout.isRebalance || rollout.kind == .rollback && !isHeld { return newTemplate }
     return service.template(of: rollout.from).map { Template(number: rollout.from, spec: $0) } ?? newTemplate
-  }
-
-  /// The slot's only task, if it has an earlier revision and lives on an outdated node that is up.
-  private func pausedTask(of slot: Slot) -> ClusterTask? {
-    guard nodes.hasOutdatedNode, case let wanted = current(slot), wanted.count == 1, let task = wanted.first,
-      task.revision != service.revision, task.isPlaced, !task.status.state.isTerminal
-    else { return nil }
-    return nodes.isPaused(task.nodeID) ? task : nil
   }
 
   /// The service's template for the task's revision. Falls back to the task's own spec if the service no longer has
@@ -257,7 +250,7 @@ extension ServicePlanner {
   /// Whether the task was rejected because its image does not support the node's platform, and an eligible node has
   /// another platform that has not been tried yet.
   private func mayRunElsewhere(_ task: ClusterTask) -> Bool {
-    guard task.status.state == .rejected, task.slot > 0, !isHeldByData(task) else { return false }
+    guard task.status.state == .rejected, task.slot > 0, !isTied(task) else { return false }
     let refusing = tasks.values.filter { $0.status.state == .rejected && $0.revision == task.revision }
     let refused = Set(refusing.compactMap { $0.nodeID.flatMap { nodes[$0] }.map(NodePlatform.init) })
     let rules = rules(of: task)

@@ -23,8 +23,7 @@ package struct ServicePlanner {
   var wakeAt: Timestamp?
   /// Whether the rollout must not begin further slots, because the service is stopped or is waiting for a dependency.
   var isHeld = false
-  /// Tasks that cannot leave a draining, rebooting or lost node, because their network namespace has a stateful task.
-  var staying: [TaskID] = []
+  var neighbours = Neighbours()
   /// Whether a rebalance could move the service's tasks, were they up.
   var isMovable = false
   /// The slots that this plan selects for updating to the service's current revision.
@@ -47,12 +46,12 @@ package struct ServicePlanner {
   }
 
   package static func plan(
-    service: ClusterService, tasks: [ClusterTask], nodes: NodeDirectory, isHeld: Bool = false, staying: [TaskID] = [],
-    isMovable: Bool = false, now: Timestamp, newID: @escaping () -> TaskID
+    service: ClusterService, tasks: [ClusterTask], nodes: NodeDirectory, isHeld: Bool = false,
+    neighbours: Neighbours = Neighbours(), isMovable: Bool = false, now: Timestamp, newID: @escaping () -> TaskID
   ) -> ServicePlan {
     var planner = Self(service: service, tasks: tasks, nodes: nodes, now: now, newID: newID)
     planner.isHeld = isHeld || service.appliedControl.isStopped
-    planner.staying = staying
+    planner.neighbours = neighbours
     planner.isMovable = isMovable
     planner.bringBackWhatIsAhead()
     planner.pinImages()
@@ -168,7 +167,8 @@ package struct ServicePlanner {
   }
 
   /// Raises the task's desired state, so that it stops. A task that was never placed is deleted at once. A task on a
-  /// node that is down or removed becomes `orphaned` at once, because no worker can confirm its end.
+  /// node that is down or removed becomes `orphaned` at once, because no worker can confirm its end, unless it must
+  /// not run twice.
   mutating func retire(_ task: ClusterTask, as desired: ClusterTask.DesiredState) {
     guard var task = tasks[task.id] else { return }
     if task.isMeantToRun { task.retiredAt = now }
@@ -177,11 +177,8 @@ package struct ServicePlanner {
       tasks[task.id] = nil
       return
     }
-    if !nodes.isUp(node), !task.status.state.isTerminal {
-      task.status.state = .orphaned
-      task.status.message = nodes[node] == nil ? "node \(node) was removed" : "node \(node) is down"
-      task.status.since = now
-      task.status.nextAttemptAt = nil
+    if !nodes.isUp(node), !task.status.state.isTerminal, service.deleting || !mayRunUnseen(task) {
+      task.orphan(because: nodes[node] == nil ? "node \(node) was removed" : "node \(node) is down", at: now)
     }
     let isForgotten = task.desiredState == .remove && task.status.state.isTerminal
     tasks[task.id] = isForgotten ? nil : task

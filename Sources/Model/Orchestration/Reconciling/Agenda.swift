@@ -158,7 +158,7 @@ extension ClusterService {
 }
 
 extension ClusterNode {
-  fileprivate var isBeingLeft: Bool { availability == .drain || state == .down || isRebooting }
+  var isBeingLeft: Bool { availability == .drain || state == .down || isRebooting }
 }
 
 /// The fields of a node that planning and scheduling depend on. A change of any other field causes no work.
@@ -173,8 +173,9 @@ private struct NodeFacts: Equatable {
   let runtimeProblem: String
   let isOwnDiskStalled: Bool
   let description: NodeDescription
-
   let imageSupport: [String: Bool]
+  let missingPaths: Set<String>
+
   init(_ node: ClusterNode) {
     id = node.id
     roles = node.roles
@@ -187,6 +188,7 @@ private struct NodeFacts: Equatable {
     isOwnDiskStalled = node.isOwnDiskStalled
     description = node.description
     imageSupport = node.imageSupport
+    missingPaths = node.missingPaths
   }
 }
 

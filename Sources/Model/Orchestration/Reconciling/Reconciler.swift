@@ -99,29 +99,37 @@ package struct Reconciler {
     let isPrepared = service.awaitsSteps && hasRunSteps(service, tasks, in: transaction)
     if isPrepared { service.unpreparedRevisions.remove(service.revision) }
     let rollsBack = rollBackAfterFailedStep(&service, in: transaction)
-    let staying = tasks.filter { task in
-      guard task.isMeantToRun, let node = task.nodeID.flatMap({ nodes[$0] }) else { return false }
-      guard node.availability == .drain || node.isRebooting || node.state == .down,
-        !task.spec.networkOf.isEmpty || transaction.isNetworkOwner(task.serviceName),
-        let data = DataGraph(transaction).dataInNetwork(of: task)
-      else { return false }
-      // The task that has such data waits for the lost node, and would not find its network there afterwards.
-      return node.isReadyOrRebooting || data.kind != .anonymous || data.standby != nil
-    }
+    let neighbours = neighbours(of: service, tasks, nodes, in: transaction)
     let isMovable =
-      tasks.contains(where: \.hasCrashedRepeatedly) && !service.spec.isSingleContainer
+      tasks.contains(where: \.hasCrashedRepeatedly)
       && Rebalancer.movableServices(Array(transaction.services)).contains { $0.id == service.id }
     var plan = ServicePlanner.plan(
-      service: service, tasks: tasks, nodes: nodes, isHeld: isHeld, staying: staying.map(\.id), isMovable: isMovable,
+      service: service, tasks: tasks, nodes: nodes, isHeld: isHeld, neighbours: neighbours, isMovable: isMovable,
       now: now, newID: newID)
     // No change of this service shows that the other one has given up its data.
-    if staying.contains(where: { $0.nodeID.map(nodes.isUp) == false }) {
+    if tasks.contains(where: { neighbours.tiesInNetwork[$0.id] != nil && $0.nodeID.map(nodes.isUp) == false }) {
       plan.wakeAt = min(plan.wakeAt ?? now + .seconds(10), now + .seconds(10))
     }
     if begins || applies || isPrepared || rollsBack, plan.service == nil, !plan.removesService {
       plan.service = service
     }
     return plan
+  }
+
+  /// Reads the other services only for tasks whose node is being left, because that takes a pass over all of them.
+  private func neighbours(
+    of service: ClusterService, _ tasks: [ClusterTask], _ nodes: NodeDirectory,
+    in transaction: some ReconcilerTransaction
+  ) -> ServicePlanner.Neighbours {
+    var neighbours = ServicePlanner.Neighbours()
+    let affected = tasks.filter { !$0.status.state.isTerminal && $0.nodeID.flatMap { nodes[$0] }?.isBeingLeft == true }
+    for task in affected where !task.spec.networkOf.isEmpty || transaction.isNetworkOwner(task.serviceName) {
+      neighbours.tiesInNetwork[task.id] = DataGraph(transaction).tieInNetwork(of: task)
+    }
+    if affected.contains(where: { $0.spec.restart.condition == .onFailure }) {
+      neighbours.awaitCompletion = transaction.services.awaitCompletion(of: service.spec.name)
+    }
+    return neighbours
   }
 
   /// Applies `failure_action: rollback` to a failed step of `pre_start`. A pause would restart the old version on data

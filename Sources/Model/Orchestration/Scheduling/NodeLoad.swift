@@ -25,7 +25,7 @@ struct NodeLoad {
   private(set) var stoppingByService: [ServiceID: Int] = [:]
   private(set) var taskCount = 0
   /// The tasks for which a `RoomClaim` holds room here, and those that make way for it.
-  fileprivate(set) var held: [ClusterTask] = []
+  var held: [ClusterTask] = []
   fileprivate(set) var leaving: [ClusterTask] = []
   /// The number of tasks that have recently failed on this node, by service.
   private var failures: [ServiceID: Int] = [:]
@@ -210,7 +210,8 @@ struct ClusterLoad {
   }
 
   func candidates(for task: ClusterTask) -> [(position: Int, Preference)] {
-    let filters = [AvailabilityFilter()] + Scheduler.filters(for: task, self) + [HeldRoomFilter(task: task)]
+    let own = Scheduler.filters(for: task, mismatches: mismatches(of: task))
+    let filters = [AvailabilityFilter()] + own + [HeldRoomFilter(task: task)]
     let fitting = nodes.indices.filter { position in filters.allSatisfy { $0.check(nodes[position]) == nil } }
     return Array(zip(fitting, preferences(fitting, for: task)))
   }

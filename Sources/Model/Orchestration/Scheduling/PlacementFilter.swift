@@ -100,16 +100,18 @@ struct NetworkOwnerFilter: PlacementFilter {
   func check(_ load: NodeLoad) -> Unfit? { nodes.contains(load.node.id) ? nil : .withoutNetworkOwner(service) }
 }
 
-/// Requires that the node has the container's devices and, as far as is known, a platform that the image supports.
-struct HardwareFilter: PlacementFilter {
+/// Requires that the node has the container's devices.
+struct DeviceFilter: PlacementFilter {
   let container: ContainerSpec
 
-  func check(_ load: NodeLoad) -> Unfit? {
-    if load.node.lacksPlatform(of: container) {
-      return .platform(image: container.image, NodePlatform(load.node).description)
-    }
-    return load.node.missingDevice(of: container).map(Unfit.device)
-  }
+  func check(_ load: NodeLoad) -> Unfit? { load.node.missingDevice(of: container).map(Unfit.device) }
+}
+
+/// Excludes the nodes that are known to lack a path which the task's mounts do not create.
+struct PathFilter: PlacementFilter {
+  let paths: [String]
+
+  func check(_ load: NodeLoad) -> Unfit? { paths.first(where: load.node.missingPaths.contains).map(Unfit.path) }
 }
 
 struct MaxPerNodeFilter: PlacementFilter {
@@ -122,13 +124,14 @@ struct MaxPerNodeFilter: PlacementFilter {
   }
 }
 
-/// Excludes the nodes of any platform that has recently rejected the image.
+/// Excludes the nodes for whose platform the image is known not to exist, or has recently been rejected.
 struct PlatformFilter: PlacementFilter {
-  let image: String
-  let mismatches: [NodePlatform: Timestamp]
+  let container: ContainerSpec
+  var mismatches: [NodePlatform: Timestamp] = [:]
 
   func check(_ load: NodeLoad) -> Unfit? {
-    let platform = NodePlatform(load.node)
-    return mismatches[platform] == nil ? nil : .platform(image: image, platform.description)
+    let isRejected = !mismatches.isEmpty && mismatches[NodePlatform(load.node)] != nil
+    guard isRejected || load.node.lacksPlatform(of: container) else { return nil }
+    return .platform(image: container.image, NodePlatform(load.node).description)
   }
 }

@@ -19,14 +19,14 @@ package enum Rebalancer {
     let tasks = tasks.filter { $0.run == nil }
     var placed = tasks.filter(\.isPlaced).sorted { ($0.serviceName, $0.slot, $0.id) < ($1.serviceName, $1.slot, $1.id) }
     let unsettled = tasks.filter { $0.isMeantToRun && !$0.status.isUp }.map(\.serviceID)
-    let allowed = movableServices(services.filter { singleReplicas || !$0.spec.isSingleContainer })
-    let movable = Set(allowed.map(\.id)).subtracting(unsettled)
+    let movable = Set(movableServices(services).map(\.id)).subtracting(unsettled)
     let servicesByID = services.indexed(by: \.id)
     let directory = NodeDirectory(nodes)
     var candidates = placed.indices.filter { index in
       let task = placed[index]
-      return task.isMeantToRun && movable.contains(task.serviceID) && !directory.isPaused(task.nodeID)
-        && !task.withoutDisposableVolumes(of: servicesByID[task.serviceID]?.spec).isTiedToNode
+      guard task.isMeantToRun, movable.contains(task.serviceID), !directory.isPaused(task.nodeID) else { return false }
+      let ties = Ties(of: task, service: servicesByID[task.serviceID]?.spec)
+      return !ties.hold(against: .rebalance) { singleReplicas && $0 == .ownFiles }
     }
     var moves: [Move] = []
     while moves.count < mostMoves {
@@ -53,7 +53,11 @@ package enum Rebalancer {
       tasks.allSatisfy({ $0.status.isUp && $0.nodeID.map(nodes.isUp) == true && !nodes.isPaused($0.nodeID) }),
       movableServices(Array(services)).contains(where: { $0.id == service.id })
     else { return nil }
-    let movable = tasks.filter { !$0.withoutDisposableVolumes(of: service.spec).isTiedToNodeApartFromReadPaths }
+    let movable = tasks.filter { task in
+      !Ties(of: task, service: service.spec).hold(against: .rebalance) {
+        if case .readPath = $0 { true } else { false }
+      }
+    }
     return movable.max { $0.slot < $1.slot }.map { ($0, place) }
   }
 
@@ -73,34 +77,8 @@ package enum Rebalancer {
     return services.filter { service in
       let spec = service.spec
       guard !service.deleting, !service.isRolling, !service.control.isStopped else { return false }
-      guard spec.task.networkOf.isEmpty, !networkOwners.contains(spec.name.lowercased()) else { return false }
-      // Do not move a task that runs only once, because its replacement would repeat the work.
-      return spec.task.followsCompose || spec.task.restart.condition != .none
+      return spec.task.networkOf.isEmpty && !networkOwners.contains(spec.name.lowercased())
     }
-  }
-}
-
-extension ServiceSpec {
-  package var isSingleContainer: Bool { task.followsCompose && mode.replicas == 1 }
-}
-
-extension ClusterTask {
-  /// Whether the task must stay on its node: because of its data, because it uses the node's files or devices, or
-  /// because clients reach it at that node's address.
-  var isTiedToNode: Bool {
-    isTiedToNodeApartFromReadPaths || spec.container.mounts.contains { $0.kind == .bind && !isSpread(at: $0.target) }
-  }
-
-  /// The same for a caller that checks whether the next node has the paths that the task reads.
-  fileprivate var isTiedToNodeApartFromReadPaths: Bool {
-    let container = spec.container
-    if slot < 1 || staysDuringDrain || !status.anonymousVolumes.isEmpty { return true }
-    // A small relative path is a read-only volume that any node gets. Other volumes pin the task.
-    let isOnlyRead = { (mount: Mount) in mount.readOnly && (mount.kind == .volume || mount.dataPath != nil) }
-    if container.mounts.contains(where: { $0.kind != .tmpfs && !isOnlyRead($0) && !isSpread(at: $0.target) }) {
-      return true
-    }
-    return !container.devices.isEmpty || spec.network == .host || spec.ports.contains { !$0.isMesh }
   }
 }
 

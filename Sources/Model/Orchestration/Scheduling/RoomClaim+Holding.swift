@@ -6,11 +6,7 @@ extension RoomClaim {
     of group: StandbyGroupID, for slots: [DataGraph.User], on node: NodeID, isDue: Bool,
     among services: some Sequence<ClusterService>, tasksOnNode: [ClusterTask]
   ) {
-    tasks = slots.map { user in
-      ClusterTask(
-        id: "", serviceID: user.service.id, serviceName: user.service.spec.name, slot: user.slot,
-        revision: user.service.revision, spec: user.service.spec.task)
-    }
+    tasks = slots.map { ClusterTask(nextOf: $0.service, slot: $0.slot) }
     guard tasks.contains(where: { $0.spec.reservations != Resources() || $0.spec.ports.contains { !$0.isMesh } }) else {
       return nil
     }
@@ -26,7 +22,7 @@ extension RoomClaim {
     }
     movable = tasksOnNode.filter { task in
       guard let spec = others[task.serviceID]?.spec, task.run == nil, task.isOccupying(node) else { return false }
-      return !task.withoutDisposableVolumes(of: spec).isTiedToNode
+      return !Ties(of: task, service: spec).hold(against: .rebalance) { $0 == .ownFiles }
     }.sorted { rank($0) < rank($1) }
   }
 

@@ -142,9 +142,7 @@ package enum Scheduler {
     var load = ClusterLoad(nodes: nodes)
     // The service's own tasks are not counted, because they free their resources when they are replaced.
     for task in tasks where task.status.state != .pending && task.serviceID != service.id { load.add(task, now: now) }
-    let task = ClusterTask(
-      id: "", serviceID: service.id, serviceName: service.spec.name, slot: 1, revision: service.revision,
-      spec: service.spec.task)
+    let task = ClusterTask(nextOf: service, slot: 1)
     return load.candidates(for: task).sorted { $0.1 < $1.1 }.map { load.nodes[$0.0].node.id }
   }
 
@@ -211,7 +209,7 @@ package enum Scheduler {
 
   private static func choose(for task: ClusterTask, _ demand: DataGuard.Demand, _ load: ClusterLoad) -> Choice {
     if let obstacle = demand.obstacle { return .wait(obstacle) }
-    var filters = filters(for: task, load)
+    var filters = filters(for: task, mismatches: load.mismatches(of: task))
     if !demand.awaited.isEmpty { filters.append(AwaitedFilter(nodes: demand.awaited)) }
     if !task.spec.networkOf.isEmpty {
       filters.append(NetworkOwnerFilter(service: task.spec.networkOf, nodes: load.networkOwners(for: task)))
@@ -248,8 +246,10 @@ package enum Scheduler {
       {
         return .node(position)
       }
-      let forAll: [any PlacementFilter] =
-        filters + demand.followers.map(ConstraintFilter.init) + demand.followerContainers.map(HardwareFilter.init)
+      var forAll: [any PlacementFilter] = filters + demand.followers.map(ConstraintFilter.init)
+      for container in demand.followerContainers {
+        forAll += [PlatformFilter(container: container), DeviceFilter(container: container)]
+      }
       if !demand.avoided.isEmpty {
         let others = all.filter { !demand.avoided.contains(load.nodes[$0].node.id) }
         if case .node(let position) = best(of: others, for: task, forAll, load) { return .node(position) }
@@ -280,20 +280,22 @@ package enum Scheduler {
     return best.map { .node($0.position) } ?? .wait(Unfit.explain(reasons), Unfit.cause(of: reasons))
   }
 
-  static func filters(for task: ClusterTask, _ load: ClusterLoad) -> [any PlacementFilter] {
+  /// - Parameter mismatches: the platforms that have recently rejected the task's image.
+  static func filters(for task: ClusterTask, mismatches: [NodePlatform: Timestamp] = [:]) -> [any PlacementFilter] {
     var filters: [any PlacementFilter] = [RebootFilter()]
     let spec = task.spec
     if !spec.placement.constraints.isEmpty { filters.append(ConstraintFilter(spec.placement)) }
     filters.append(VersionFilter())
-    filters.append(HardwareFilter(container: spec.container))
+    filters.append(PlatformFilter(container: spec.container, mismatches: mismatches))
+    if !spec.container.devices.isEmpty { filters.append(DeviceFilter(container: spec.container)) }
+    // A global service's task has no other node, and its own says what is missing.
+    if task.slot > 0, !spec.requiredPaths.isEmpty { filters.append(PathFilter(paths: spec.requiredPaths)) }
     if spec.needsClusterNetwork { filters.append(ClusterNetworkFilter()) }
     if spec.reservations != Resources() { filters.append(ResourceFilter(reservations: spec.reservations)) }
     if !spec.ports.isEmpty { filters.append(HostPortFilter(task)) }
     if spec.placement.maxPerNode > 0 {
       filters.append(MaxPerNodeFilter(service: task.serviceID, limit: spec.placement.maxPerNode))
     }
-    let mismatches = load.mismatches(of: task)
-    if !mismatches.isEmpty { filters.append(PlatformFilter(image: spec.container.image, mismatches: mismatches)) }
     filters.append(TaskLimitFilter())
     return filters
   }

@@ -18,6 +18,7 @@ enum Unfit: Hashable {
   case platform(image: String, String)
   case outdated([NodeID])
   case device(String)
+  case path(String)
   case outsideNetwork
   case withoutNetworkOwner(String)
 
@@ -55,6 +56,7 @@ enum Unfit: Hashable {
     case .device(let name) where name.hasPrefix(CDIName.gpuPrefix):
       "no device \(name) (on a node with that GPU, run 'nvidia-ctk cdi generate --output=/etc/cdi/nvidia.yaml')"
     case .device(let name): "no device \(name) (see 'warren node inspect')"
+    case .path(let path): "\(path) does not exist there"
     case .maxPerNode(let limit): "already has \(limit) of the service (max per node)"
     case .taskLimit: "already has \(ClusterNode.mostTasks) tasks, the limit of a node"
     case .platform(let image, let platform): "image \(image) is not for \(platform)"
@@ -70,7 +72,7 @@ enum Unfit: Hashable {
     case .port: .port
     case .held(_, let cause): cause
     case .platform: .image
-    case .constraint, .badConstraint, .maxPerNode, .outdated, .device, .outsideNetwork, .withoutNetworkOwner:
+    case .constraint, .badConstraint, .maxPerNode, .outdated, .device, .path, .outsideNetwork, .withoutNetworkOwner:
       .constraint
     }
   }

@@ -86,13 +86,21 @@ package struct DataGraph {
     }
   }
 
-  /// A volume or path used by another task that shares this task's network namespace. During a drain, that data keeps
-  /// both tasks on their node.
-  package func dataInNetwork(of task: ClusterTask) -> ClusterVolume? {
+  /// The strongest tie by the data of another task that shares this task's network namespace. That data keeps both
+  /// tasks on their node, since the other task would not find its network there afterwards.
+  package func tieInNetwork(of task: ClusterTask) -> Tie? {
     let own = users.indices.filter { users[$0].service.id == task.serviceID && users[$0].slot == task.slot }
     let group = closure(of: [], users: own, along: [.sharesNetwork]) { _ in false }
-    let uses = group.users.filter { $0.service.id != task.serviceID }.flatMap(\.localUses)
-    return uses.first { $0.record.nodeID != nil && (task.nodeID == nil || $0.record.nodeID == task.nodeID) }?.record
+    let ties = group.users.filter { $0.service.id != task.serviceID }.flatMap { user in
+      user.localUses.compactMap { use -> Tie? in
+        let record = use.record
+        guard record.nodeID != nil, task.nodeID == nil || record.nodeID == task.nodeID else { return nil }
+        let isLoose = record.kind == .anonymous && record.standby == nil
+        let limit = isLoose ? user.service.spec.limitOfAnonymousVolumes : .loss
+        return limit.map { Tie(cause: .dataInNetwork(VolumeBinding(record, at: "", pins: true)), limit: $0) }
+      }
+    }
+    return ties.first { $0.limit == .loss } ?? ties.first
   }
 
   package func services(using records: [ClusterVolume]) -> [ClusterService] {

@@ -136,8 +136,10 @@ struct DataGuard {
     }
     demand.follow(sharers.flatMap(\.anonymous).first)
     demand.follow(([data] + sharers).flatMap(\.expectedPaths).first)
-    if demand.home == .anywhere, !task.isOneOff, sharesNetwork(task), let record = graph.dataInNetwork(of: task) {
-      if bindings.holds(slot, beside: record) { demand.follow(record) }
+    if demand.home == .anywhere, !task.isOneOff, sharesNetwork(task), let tie = graph.tieInNetwork(of: task),
+      let record = tie.data.flatMap({ bindings.record($0.volumeID) })
+    {
+      if bindings.holds(slot, beside: record, upTo: tie.limit) { demand.follow(record) }
     }
     // A slot added during a rollout starts on the old revision. Prefer the node that has the data for the new revision,
     // so that the slot's anonymous volumes are created on that node too.

@@ -41,6 +41,15 @@ package struct PathRecords: Sendable {
     return roots.max { ($0.path.count, $1.name) < ($1.path.count, $0.name) }
   }
 
+  /// The user's own placement rules: the task's, without the constraints that a deploy has added for relative paths.
+  package func ownPlacement(of task: TaskSpec) -> Placement {
+    let roots = task.container.mounts.compactMap(\.dataPath).compactMap { relativeRoot(of: $0, in: task) }
+    let added = roots.compactMap(\.nodeID).map { Placement.nodeConstraint + $0.rawValue }
+    var placement = task.placement
+    placement.constraints.removeAll(where: added.contains)
+    return placement
+  }
+
   /// The outermost relative Compose path that contains `record`, or `record` itself if there is none. Copying the
   /// returned directory also copies the data of `record`.
   package func outermost(_ record: ClusterVolume) -> ClusterVolume {

@@ -5,10 +5,10 @@ package import ClusterModel
 ///
 /// 1. These always keep the slot on their node: named volumes, relative paths, paths that a mount creates, data with a
 ///    standby, and an explicit pin.
-/// 2. An anonymous volume does so while its node is ready or rebooting, and the user's constraints allow that node.
-///    A disposable one never does.
-/// 3. A path that is assumed to exist on every node does so only if the slot has no other data. No command can move
-///    such a path, so it must not prevent moving the slot's volumes.
+/// 2. An anonymous volume does so as far as `Ties` says, while its node is in the cluster and the user's constraints
+///    allow that node.
+/// 3. A written path that must exist does so while those constraints allow its node, but only if the slot has no other
+///    data. No command can move such a path, so it must not prevent moving the slot's volumes.
 package struct SlotData {
   /// The data that always keeps the slot on its node. A named volume that does not exist yet has an empty id.
   package private(set) var pinned: [ClusterVolume] = []
@@ -41,15 +41,14 @@ package struct SlotData {
     var template = service ?? ClusterService(id: slot.serviceID, spec: ServiceSpec(name: slot.service, task: task))
     template.spec.task = task
     anonymous = own.filter { volume in
-      if template.spec.isDisposable { return false }
-      guard volume.standby == nil, let target = volume.owner?.target, bindings.holds(slot, beside: volume) else {
-        return false
-      }
+      guard let limit = template.spec.limitOfAnonymousVolumes, volume.standby == nil, let target = volume.owner?.target,
+        bindings.holds(slot, beside: volume, upTo: limit)
+      else { return false }
       return template.mayMount(anonymousVolume: target, after: tasks())
     }
     let expected = task.writableBinds.filter { !$0.createsSource }.flatMap { bindings.records(of: $0, for: slot) }
     expectedPaths = expected.filter {
-      $0.shared == nil && $0.hasData && $0.hasUser(slot.service) && bindings.holds(slot, beside: $0)
+      $0.shared == nil && $0.hasData && $0.hasUser(slot.service) && bindings.holds(slot, beside: $0, upTo: .loss)
     }
   }
 
@@ -66,18 +65,10 @@ package struct SlotData {
 }
 
 extension DataBindings {
-  /// Whether `record` keeps the slot on the record's node: true while that node is available and meets the constraints.
-  /// Use this for data that the slot may abandon, such as an anonymous volume.
-  func holds(_ slot: DataSlot, beside record: ClusterVolume) -> Bool {
-    guard let node = record.nodeID.flatMap({ nodes[$0] }), node.isReadyOrRebooting else { return false }
-    // Ignore the constraint that Warren adds for a relative path. Only a user's own constraint may move the slot away
-    // from its data.
-    let roots = slot.task.container.mounts.compactMap(\.dataPath).compactMap {
-      paths.relativeRoot(of: $0, in: slot.task)
-    }
-    let marks = roots.compactMap(\.nodeID).map { Placement.nodeConstraint + $0.rawValue }
-    var placement = slot.task.placement
-    placement.constraints.removeAll(where: marks.contains)
-    return placement.allows(node.id, node)
+  /// Whether `record` keeps the slot on the record's node, in the state that the node has now. Use this for data that
+  /// the user's own constraints may leave behind. The removal of its node gives an anonymous volume up.
+  func holds(_ slot: DataSlot, beside record: ClusterVolume, upTo limit: Occasion) -> Bool {
+    guard let id = record.nodeID, nodes[id] != nil || record.kind != .anonymous else { return false }
+    return Occasion(leaving: nodes[id]) <= limit && paths.ownPlacement(of: slot.task).allows(id, nodes[id])
   }
 }

@@ -1,4 +1,5 @@
 import ClusterModel
+import Orchestration
 import VolumeStorage
 
 // The managers consider a task ended as soon as its node is down, but its container may still be using its data. Only
@@ -60,6 +61,6 @@ extension ClusterTask {
       return "\(waiting); it still uses volume \(volume.name)"
     }
     let isSameSlot = old.serviceName == serviceName && old.slot == slot
-    return isSameSlot && (!volumes.isEmpty || isPinned) ? waiting : nil
+    return isSameSlot && (!volumes.isEmpty || Ties(of: self, service: nil).hold(against: .loss)) ? waiting : nil
   }
 }

@@ -44,7 +44,8 @@ import WarrenProto
         }
       }
       var node = try known(random.node().wire)
-      // These fields are closed, because they name the images of all stacks, and the owner's checkouts.
+      // These fields are closed, because they name the images and paths of all stacks, and the owner's checkouts.
+      node.missingPaths = []
       node.imageSupport = [:]
       node.followers = []
       #expect(try FieldFilter.answer(service, for: .deployer) == service)

@@ -84,6 +84,7 @@ extension RandomModel {
     value.leaving = bool()
     value.forced = bool()
     value.blocks = list { $0.subnet() }
+    value.missingPaths = Set(labels().keys)
     value.imageSupport = labels().mapValues(\.isEmpty)
     value.followers = list { $0.follower() }
     value.relayLane = optional { $0.int(ClusterRange.laneNumbers) }

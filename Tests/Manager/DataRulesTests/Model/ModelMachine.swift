@@ -137,7 +137,8 @@ final class ModelMachine {
       let sharesVolume =
         task.volumes.contains { old.task.uses(data: $0.dataID) }
         || old.task.volumes.contains { task.uses(data: $0.dataID) }
-      let isSuccessor = old.task.displayName == task.displayName && (!task.volumes.isEmpty || task.isPinned)
+      let isTied = !task.volumes.isEmpty || Ties(of: task, service: nil).hold(against: .loss)
+      let isSuccessor = old.task.displayName == task.displayName && isTied
       if sharesPath || sharesVolume || isSuccessor { return .writer }
     }
     if bug != .doesNotWaitForMounts, task.paths.contains(where: { ![nil, mount(holding: $0.path)].contains($0.mount) })

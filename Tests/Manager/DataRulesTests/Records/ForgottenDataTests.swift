@@ -68,10 +68,8 @@ import Testing
 
   @Test func aRestoreDropsTheRecordOfADeletedAnonymousVolume() throws {
     try cluster.up(DataFile(DataService("db", .anonymous)))
-    try cluster.cutOff(1)
-    try cluster.settle()
-    try cluster.reconnect(1)
-    try cluster.settle()
+    try cluster.up(DataFile(DataService("db", .anonymous), machine: 2))
+    try cluster.up(DataFile(DataService("db", .anonymous)))
     cluster.backUp()
     try cluster.delete(volume: try #require(cluster.records.first { $0.nodeID == "n1" }), now: true)
     try cluster.restore()

@@ -62,13 +62,13 @@ import Testing
   }
 
   @Test func aPruneKeepsTheAnonymousVolumeThatAFailoverLeftBehind() throws {
-    try cluster.up(DataFile(DataService("db", .anonymous)))
+    try cluster.up(DataFile(DataService("db", .anonymous, replicas: 2)))
     try cluster.cutOff(1)
     try cluster.settle()
-    #expect(try cluster.task(of: "shop_db").volumeNote.hasPrefix("started without its earlier /anonymous"))
+    #expect(cluster.view.tasks.contains { $0.volumeNote.hasPrefix("started without its earlier /anonymous") })
     try cluster.reconnect(1)
     try cluster.settle()
-    #expect(cluster.records.count == 2)
+    #expect(cluster.records.count == 3)
     #expect(try cluster.prune(all: true).isEmpty)
   }
 

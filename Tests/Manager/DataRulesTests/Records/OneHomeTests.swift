@@ -32,12 +32,21 @@ import Testing
     #expect(cluster.data(of: "db") == data)
   }
 
-  @Test func aTaskStartsWithoutItsDataWhenItsNodeDoesNotReturnFromAReboot() throws {
-    _ = try deployDatabase()
-    try cluster.shutDown(1)
+  @Test(arguments: [DataMount.anonymous, .existingPath, .volume("data"), .path("/srv/db")], [false, true])
+  func anOnlyReplicaWaitsForItsLostNode(mount: DataMount, isUpdated: Bool) throws {
+    var file = DataFile(DataService("db", mount))
+    try cluster.up(file, from: .on(1))
+    let data = cluster.data(of: "shop_db")
     try cluster.cutOff(1)
     try cluster.settle()
-    #expect(try cluster.task(of: "shop_db").volumeNote.hasPrefix("started without its earlier /var/lib/db"))
+    if isUpdated {
+      file.services[0].image = "db:2"
+      try cluster.up(file)
+    }
+    #expect(cluster.nodes(of: "shop_db").allSatisfy { $0 == "n1" })
+    try cluster.reconnect(1)
+    try cluster.settle()
+    #expect(cluster.data(of: "shop_db").first == data.first)
   }
 
   @Test func aTaskWithDataStaysOnItsNodeWhileContainerdIsUnresponsive() throws {

@@ -15,15 +15,12 @@ import Testing
 
   @Test func aVolumeDeletedBeforeAClusterRestoreDoesNotBlockReschedulingItsService() throws {
     try cluster.up(DataFile(DataService("db", .anonymous)))
-    try cluster.cutOff(1)
-    try cluster.settle()
-    try cluster.reconnect(1)
-    try cluster.settle()
+    try cluster.up(DataFile(DataService("db", .anonymous), machine: 2))
+    try cluster.up(DataFile(DataService("db", .anonymous)))
     cluster.backUp()
     try cluster.delete(volume: try #require(cluster.records.first { $0.nodeID == "n1" }))
     try cluster.restore()
-    try cluster.cutOff(2)
-    try cluster.settle()
+    try cluster.up(DataFile(DataService("db", .anonymous), machine: 1))
     #expect(cluster.nodes(of: "shop_db").contains("n1"))
   }
 

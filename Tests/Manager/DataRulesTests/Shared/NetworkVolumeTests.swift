@@ -1,4 +1,5 @@
 import ClusterModel
+import Orchestration
 import Testing
 import WarrenAPI
 import WarrenProto
@@ -43,13 +44,15 @@ import WarrenProto
     try deploy(standby: StandbyPolicy())
     #expect(try volume.nodeID != nil && volume.nodeID == tasks.first?.nodeID)
     #expect(try volume.shared?.spreadUsers == ["web"])
-    #expect(try stacks.runningTasks(of: "db").map(\.isPinned) == [true])
+    #expect(try stacks.runningTasks(of: "db").map { Ties(of: $0, service: nil).hold(against: .loss) } == [true])
     #expect(try Set(stacks.runningTasks(of: "web").map(\.nodeID)).count == 3)
 
     try stacks.cluster.update { _ = try StandbyPolicies.removeStandby(of: "rows", force: false, in: &$0) }
     try stacks.settle()
     #expect(try volume.nodeID == nil && volume.shared == nil)
-    #expect(try stacks.runningTasks(of: "db").filter { !$0.isPinned }.map(\.id) == tasks.map(\.id))
+    #expect(
+      try stacks.runningTasks(of: "db").filter { !Ties(of: $0, service: nil).hold(against: .loss) }.map(\.id)
+        == tasks.map(\.id))
   }
 
   @Test mutating func aStandbyIsRefusedForSeveralWriters() throws {

@@ -51,14 +51,14 @@ import Testing
     #expect(cluster.data(of: "shop_db") == [0] && cluster.data(of: "shop_web") == [0])
   }
 
-  @Test(arguments: [(DataMount.path("/nfs/db"), 1), (.expects("/nfs/db"), 2)])
-  func aLostNodesWriterWaitsInTheShortSyntaxAndMovesInTheLongOne(mount: DataMount, starts: Int) throws {
+  @Test(arguments: [DataMount.path("/nfs/db"), .expects("/nfs/db")])
+  func aLostNodesWriterWaitsInEitherSyntax(mount: DataMount) throws {
     let findings = try cluster.up(DataFile(DataService("db", mount)))
-    #expect(findings.text(.standby).contains(starts == 1 ? "waits for it" : "starts on another node"))
+    #expect(findings.text(.standby).contains("waits for it"))
     #expect(findings.text(.standby).contains("failover: auto"))
     try cluster.cutOff(home())
     try cluster.settle()
-    #expect(cluster.starts.count == starts)
+    #expect(cluster.starts.count == 1)
   }
 
   @Test func deployReplicasSpreadsAServiceOnlyOverAPathThatIsNewToIt() throws {

@@ -91,7 +91,11 @@ import Testing
     try store.put(volume)
     try add("web", "media")
     try settle()
+    // It may only be cut off, and still write.
     try change("n1") { $0.state = .down }
+    try settle()
+    #expect(nodes("web") == ["n1"])
+    try change("n1") { ($0.state, $0.availability) = (.ready, .drain) }
     try settle()
     #expect(nodes("web") == ["n2"])
   }
@@ -111,7 +115,7 @@ import Testing
       ])
   }
 
-  @Test mutating func anAnonymousVolumeSurvivesAnUpdateButNotANodeLoss() throws {
+  @Test mutating func anAnonymousVolumeSurvivesAnUpdateAndALossButNotItsNodesRemoval() throws {
     try add("db")
     try settle(imageVolumes: ["/data"])
     try add("other") { $0.task.placement.constraints = ["node.id==n1"] }
@@ -121,10 +125,11 @@ import Testing
     #expect(wanted("db").flatMap(\.volumes).map(\.volumeID) == [first.id])
     try change("n1") { $0.state = .down }
     try settle(imageVolumes: ["/data"])
-    #expect(
-      wanted("db").map(\.volumeNote) == [
-        "started without its earlier /data, which is kept in volume \(first.name) on node n1"
-      ])
+    #expect(nodes("db") == ["n1"])
+    try store.remove(try #require(view.node("n1")))
+    try settle(imageVolumes: ["/data"])
+    let note = "started without its earlier /data, which is kept in volume \(first.name) on node n1"
+    #expect(wanted("db").map { $0.volumeNote.hasPrefix(note) } == [true])
     #expect(view.volume(first.id)?.owner?.isSuperseded == true)
   }
 

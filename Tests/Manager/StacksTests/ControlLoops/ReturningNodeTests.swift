@@ -1,4 +1,5 @@
 import ClusterModel
+import DataRules
 import Testing
 
 @testable import ClusterStore
@@ -34,7 +35,7 @@ struct ReturningNodeTests {
   /// Registers the node as `Dispatcher` does.
   private mutating func bringBack(_ id: NodeID) throws {
     let stored = try #require(view.node(id))
-    let others = ReturningNodes.expected(with: stored, among: view.nodes, tasks: view.tasks(onNode:))
+    let others = ReturningNodes.expected(with: stored, among: view.nodes, tasks: view.tasks(onNode:), ties: view.ties)
     let node = ReturningNodes.noteReturn(of: NodeRegistration.arrived(stored, stored: stored), stored: stored, now: now)
     try stacks.cluster.update { for node in [node] + others { try $0.put(node) } }
     try stacks.cluster.work()

@@ -74,7 +74,7 @@ import Testing
   }
 
   /// A task with the restart condition `any` is not a job, so its replacement is kept.
-  @Test(arguments: [RestartPolicy.Condition.none, .onFailure, .any])
+  @Test(arguments: [RestartPolicy.Condition.onFailure, .any])
   func aJobThatCompletesDuringADrainDoesNotRunAgain(_ condition: RestartPolicy.Condition) {
     var cluster = Self.cluster()
     cluster.service.spec.task.restart.condition = condition
@@ -87,6 +87,17 @@ import Testing
     _ = cluster.plan()
     let kept: TaskID = condition == .any ? "new1" : job
     #expect(cluster.tasks.filter { $0.desiredState == .running }.map(\.id) == [kept])
+  }
+
+  @Test func aTaskThatMustNotRunTwiceEndsBeforeItsReplacementIsCreated() {
+    var cluster = Self.cluster()
+    cluster.service.spec.task.restart.condition = .none
+    let old = cluster.add(slot: 1, .running)
+    _ = cluster.plan()
+    #expect(cluster.summary == ["1:shutdown:running"])
+    Self.set(old, .shutdown, in: &cluster)
+    _ = cluster.plan()
+    #expect(cluster.task("new1")?.status.state == .pending)
   }
 
   @Test func aRejectedReplacementIsRetriedWhileTheOldTaskRuns() {

@@ -54,6 +54,38 @@ import Testing
     #expect(fixture.wanted.map(\.revision) == [2, 2, 2])
   }
 
+  @Test(arguments: [true, false]) func aWaitingUpdateLeavesATaskThatHasNoOtherNodeWhileItsLinkIsAway(hasData: Bool)
+    throws
+  {
+    var fixture = try RolloutFixture(replicas: 1) {
+      if hasData {
+        $0.task.container.mounts = [Mount(kind: .volume, source: "rows", target: "/d")]
+      } else {
+        $0.task.placement.constraints = ["node.id==m1"]
+      }
+    }
+    let task = try #require(fixture.wanted.first)
+    let node = try #require(task.nodeID)
+    try fixture.announce(node, .outdated)
+    try fixture.update()
+    try fixture.cluster.loseNode(node, stored: true)
+    try fixture.pass(seconds: 30)
+    try fixture.announce(node, .outdated)
+    try fixture.pass(seconds: 5)
+    #expect(fixture.wanted.map(\.id) == [task.id])
+  }
+
+  @Test func aStoppedTaskStartsAgainWhileItsUpdateWaits() throws {
+    var fixture = try RolloutFixture(replicas: 1, nodes: 1)
+    try fixture.announce("m1", .outdated)
+    try fixture.update()
+    for action in [ServiceControl.Action.stop, .start] {
+      try fixture.change { service, _ in service.request(action, grace: nil, signal: "") }
+      try fixture.pass(seconds: 2)
+      #expect(fixture.wanted.map(\.control.isStopped) == [action == .stop])
+    }
+  }
+
   @Test func aSilentOutdatedWorkerLosesItsTasksLikeAnyOther() throws {
     var fixture = try RolloutFixture(replicas: 3)
     try fixture.announce("m1", .outdated)

@@ -109,7 +109,9 @@ extension RolloutSimulation {
       restartContainers(position)
     }
     for index in workers[position].containers.indices { workers[position].containers[index].isReported = false }
-    let expected = ReturningNodes.expected(with: node, among: store.nodes) { store.tasks(onNode: $0) }
+    let expected = ReturningNodes.expected(
+      with: node, among: store.nodes, tasks: { store.tasks(onNode: $0) },
+      ties: { Ties(of: $0, service: store.service($0.serviceID)?.spec) })
     node.state = .ready
     node.downAt = nil
     try update { transaction in for node in [node] + expected { try transaction.put(node) } }

@@ -90,9 +90,10 @@ big=$(node_of big1)
 check "node list shows the reservation" shows "^$big .* [0-9.]+GiB/[0-9.]+GiB" api node list
 check "no node has room for it" eventually 10 shows 'big1 +stops \((room|quorum)\)' api node losses "$big"
 check "a drain's dry run says so" shows 'big1 +stops \(room\)' api node drain "$big" --dry-run
+check "the drain is refused" refuses 1 'big1 would stop' api node drain "$big"
 check "and changes nothing" equal "$(api node inspect "$big" -o json | jq -r .availability)" AVAILABILITY_ACTIVE
-drain() { api node drain "$big" --deadline 1s >"$MACHINE/drain.txt" 2>&1; }
-check "the drain succeeds" drain
+drain() { api node drain "$big" --deadline 1s --force >"$MACHINE/drain.txt" 2>&1; }
+check "a forced drain succeeds" drain
 check "after a warning" grep 'the drain will stop big1' "$MACHINE/drain.txt"
 check "and names the service at its end" grep 'the drain has stopped big1' "$MACHINE/drain.txt"
 check "so does status" shows 'Stopped by a drain: big1' api status

@@ -148,5 +148,5 @@ fleet_power_off h3
 check "a global service that is created at once does not wait for it" promptly says h3 \
   create agent --mode global --env VERSION=1
 for host in h1 h2; do check "it runs on $host" has_version $host agent 1; done
-check "nor does a drain of that node" promptly exits_with '0|1' api node drain h3 --timeout 40s
+check "nor does a drain of that node" promptly exits_with '0|1' api node drain h3 --timeout 40s --force
 fleet_down

@@ -30,16 +30,21 @@ compose laptop:pg "$(IMAGE=web:volume svc db '')" "$(svc side '' '' "command: [s
 check "it is deployed, with a sidecar" deploy laptop:pg pg
 mark pg_db /www rows
 home=$(copies rows) && home=${home%:*}
-check "its node is drained" tell api node drain "$home" --timeout 30s
+check "its node is drained" tell api node drain "$home" --timeout 30s --force
 check "which says that it stays" told 'pg_db.1 stays and keeps running' 'pg_side.1 stays'
 check "with its data" has pg_db /www rows
 check "the node is activated" api node activate "$home"
 check "and lost" ends KILL "$home"
+check "and counts as down" eventually 30 node_is "$home" DOWN
+check "the database waits" throughout 2 runs_on pg_db "$home"
+check "a constraint excludes that node" api service update pg_db --constraint-add "node.id!=$home" --detach
 check "the database starts elsewhere, empty" has pg_db /www none
 way_back() { api status -o json | jq -er '.conditions[] | select(.kind == "data-left-behind").nextStep' || true; }
 names_way_back() { way_back | grep '^to get it back'; }
 check "status names the way back first" eventually 20 names_way_back
+earlier=$(way_back | grep -oP 'volume adopt \K[^ ;]+')
+check "the constraint goes" api service update pg_db --constraint-rm "node.id!=$home" --detach
 check "the node returns" starts "$home" start
-check "the way back is taken" eventually 20 api volume adopt "$(way_back | grep -oP 'volume adopt \K[^ ;]+')"
+check "the way back is taken" eventually 20 api volume adopt "$earlier"
 check "and the rows are there" has pg_db /www rows
 check "with the sidecar beside them" eventually 30 run pg_side true

@@ -84,7 +84,7 @@ echo "  -- a lost node"
 compose laptop:lost "$(svc db /srv/lost:/d)"
 put h3 lost/marker lost
 deploy laptop:lost lost >/dev/null 2>&1
-api node drain h2 >/dev/null 2>&1
+api node drain h2 --force >/dev/null 2>&1
 IMAGE=web:volume create cache >/dev/null 2>&1
 api node activate h2 >/dev/null
 mark cache /www cache

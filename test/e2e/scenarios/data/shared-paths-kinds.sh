@@ -36,7 +36,7 @@ compose h1:shop "$(writer short /srv/shared/short:/data)" \
   "$(svc web /srv/shared/uploads:/www 'replicas: 2')" "$(svc scaled /srv/shared/scaled:/www '' 'scale: 2')" \
   'volumes: {files: {driver_opts: {type: none, o: bind, device: /srv/shared/bound}}}'
 check "a deploy" tell deploy_stack shop
-check "says what a loss would do" told 'shop_short waits.*failover: auto' 'shop_long starts on another node.*failover: auto'
+check "says what a loss would do" told 'shop_short waits.*failover: auto' 'shop_long waits.*failover: auto'
 check "and calls no data missing" lacks 'missing\|without that data\|left behind' cat "$log/told"
 nodes_of() { equal "$(running "$1" '[.[].nodeId] | unique | length')" "$2"; }
 check "deploy.replicas spreads" nodes_of shop_web 2
@@ -58,14 +58,17 @@ api node activate h2 >/dev/null
 check "a path is not released while its node is up" refuses 1 'node drain h3' api volume release /srv/shared/short --yes
 
 echo "  -- a power cut"
-check "the forecast says that the short syntax waits" verdict_is h3 shop_short '.verdict == "stops" and (.advice | test("failover: auto"))'
-check "and that the long one moves" verdict_is h3 shop_long '.verdict == "moves" and (.reason | test("failover: auto"))'
+for name in short long; do
+  check "the forecast says that the $name syntax waits" verdict_is h3 "shop_$name" \
+    '.verdict == "stops" and (.advice | test("failover: auto"))'
+done
 fleet_cut h3
 fleet_power_off h3
-check "the long one moves" eventually 40 has_had_writers long/long.log 3
-check "so do the replicas" eventually 40 runs_on shop_web "h2 h2"
+check "the replicas move" eventually 40 runs_on shop_web "h2 h2"
 check "and the reader" has shop_reader /conf read
-check "the short one waits" equal "$(writers_of short/short.log | wc -l)" 2
+for name in short long; do check "the $name one waits" equal "$(writers_of "$name/$name.log" | wc -l)" 2; done
+check "task stop gives the long one up" api task stop "$(running shop_long '.[0].id')"
+check "which then moves" eventually 40 has_had_writers long/long.log 3
 status_text() { api status || true; }
 check "status calls no data missing" lacks 'is missing\|left behind\|without its' status_text
 check "the node is not removed without a word on its writers" refuses 1 'turn it off' api node remove h3

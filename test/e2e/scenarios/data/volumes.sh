@@ -54,30 +54,28 @@ check "a move survives a link that it saturates" api volume move large --to h3
 ip netns exec "$FABRIC" tc qdisc delete dev h3 root
 
 echo "  -- anonymous volumes and pins"
-IMAGE=web:volume check "create names an image's volume" says 'keeps /www in anonymous' create cache --read-only
+IMAGE=web:volume check "a service with an image's volume" create cache --read-only
 run cache 'echo first >/www/mark'
 check "an update" api service update cache --env-add A=1
 check "and a rollback" api service rollback cache
 check "keep it" prints cache 'cat /www/mark' first
 check "renewing" api service update cache --renew-anonymous-volumes
 check "starts afresh" prints cache 'ls /www' $'cgi-bin\nindex.html'
-check "a writable bind mount gets a warning" says 'use --pin' create bind --replicas 0 --mount /srv:/srv
 lost=$(node_of cache) left=$(other "$lost")
 check "a missing directory is made" create pinned --mount type=bind,source=/var/lib/warren/made/here,target=/data,create --constraint "node.id==$lost"
 check "the constraint goes" api service update pinned --constraint-rm "node.id==$lost"
 check "a database beside it" api volume create rows --node "$lost"
 create db --mount rows:/data >/dev/null 2>&1
 run db 'echo row >/data/table'
-check "a drain says what stays" says 'db.1 stays' api node drain "$lost" --deadline 1m
+check "a drain is refused" refuses 1 'db would stay' api node drain "$lost"
+check "a forced one says what stays" says 'db.1 stays' api node drain "$lost" --deadline 1m --force
 check "an anonymous volume holds its task, too" runs_on cache "$lost"
 check "leave is refused, and names the volumes" refuses 1 'rows' w "$lost" leave
 api node activate "$lost" >/dev/null
 fleet_cut "$lost"
 check "a task waits for its node" eventually 30 says 'volume rows is there' api service ps db
 check "and so does a pinned one" runs_on pinned "$lost"
-check "one with an anonymous volume starts elsewhere" eventually 30 runs_on cache "$left"
-check "service ps says where that is" says "on node $lost" api service ps cache
-check "and so does an event" eventually 10 says left-behind api events --kind volume
+check "and one with an anonymous volume" says "node $lost is down; it waits" api service ps cache
 check "release asks first" refuses 1 'not confirmed' api volume release rows </dev/null
 check "release" api volume release rows --yes
 check "lets it start empty" eventually 30 prints db 'ls /data; echo end' end

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # An edit and a reboot leave a database with its data. A service without data moves away and back, and loses no request.
-# A disposable cache moves away too.
+# A disposable cache moves away too. A plain Compose container waits, and keeps its files.
 use data
 VOLUME=/www "$E2E/../../scripts/web-image.sh" "$MACHINE/volume.tar" web:volume
 fleet_up h1 h2
@@ -13,13 +13,15 @@ done
 site() { on h1 env -C /srv/site "$WARREN" compose "$@"; }
 check "draining the only manager warns" says 'the managers have no quorum' api node drain h1
 check "status names it" says 'Drained: h1' api status
-app='  app: {image: web:demo, stop_grace_period: 0s}'
+app='  app: {image: web:demo, stop_grace_period: 0s, x-warren: {disposable: true}}'
 compose h1:site "$app" "$(IMAGE=web:volume svc db '')"
 check "two services" site up -d
 check "run on the worker" equal "$(node_of site_app) $(node_of site_db)" "h2 h2"
-compose h1:extra "$(IMAGE=web:volume svc cache '' '' 'x-warren: {disposable: true}')"
-check "as does a cache" api stack deploy -c /srv/extra/compose.yaml extra
+compose h1:extra "$(IMAGE=web:volume svc cache '' '' 'x-warren: {disposable: true}')" \
+  '  notes: {image: web:demo, stop_grace_period: 0s}'
+check "as do a cache and a plain container" api stack deploy -c /srv/extra/compose.yaml extra
 mark extra_cache /www cached
+mark extra_notes /www noted
 api node activate h1 >/dev/null
 mark site_db /www rows
 
@@ -46,9 +48,10 @@ fleet_boot h2
 check "it boots" with_systemd_stub starts h2 start
 check "and is ready" eventually 60 node_state_is h1 h2 ready
 check "the database has its data" has site_db /www rows
+check "and the plain container its files" has extra_notes /www noted
 check "the old cache is in the trash" eventually 30 is_in cached h2:trash
 check "without a warning" status_holds 'all(.conditions[]?; .kind != "data-left-behind")'
-api service delete extra_cache >/dev/null
+api service delete extra_cache extra_notes >/dev/null
 
 check "a rebalance names what it holds back" says 'site_app.1 stays on h1' api node rebalance
 check "and moves it on request" api node rebalance --single-replicas
