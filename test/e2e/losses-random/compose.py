@@ -21,13 +21,15 @@ def port_of(service: Service, services: list[Service]) -> int:
     return HOST_PORT if service.host_port else 8100 + services.index(service)
 
 
-def write_checkout(directory: Path, services: list[Service], versions: dict[str, int]) -> None:
+def write_checkout(directory: Path, services: list[Service], versions: dict[str, int], broken: set[str]) -> None:
     (directory / "conf").mkdir(parents=True, exist_ok=True)
     (directory / "conf/word").write_text(f"{CONFIGURATION}\n")
     document: dict[str, Any] = {"services": {}, "volumes": {}}
     for service in services:
         version = versions.get(service.name, 0)
         document["services"][service.name] = definition(service, port_of(service, services), version)
+        if service.name in broken:
+            document["services"][service.name]["command"] = ["sh", "-c", "exit 3"]
         if service.data == "volume":
             document["volumes"][service.name] = standby_keys(service)
         if service.image == "built":

@@ -18,7 +18,8 @@ and otherwise "moves".
 A site's power cut restarts every container. A service without data then both serves and moves if it answers again.
 One with data on a host that has booted serves if it has all its rows, and otherwise "loses rows".
 
-`stall_faults`, `reboot_faults` and `offline_faults` have the rules for a stalled disk, a reboot and an edge site.
+`data_faults` has the rule that holds at every step, whatever the forecast says. The other functions named `..._faults`
+have those for a stalled disk, a reboot, an edge site, a lost link, a move and a drain.
 """
 
 from dataclasses import dataclass, field, replace
@@ -296,6 +297,47 @@ def reboot_faults(evidence: list[Evidence]) -> list[Fault]:
         elif lost := written - {row for answer in seen.final for row in answer.rows}:
             found.append(Fault(service.name, "a reboot loses acknowledged rows", f"{len(lost)} of {len(written)}"))
     return found
+
+
+def data_faults(evidence: list[Evidence]) -> list[Fault]:
+    """Without an automatic failover, a service's only replica answers with every row that a client has seen."""
+    found = []
+    for seen in evidence:
+        if not _is_only_writer(seen.service):
+            continue
+        newest = {answer.container: answer for answer in seen.answers(0)}
+        for answer in newest.values():
+            written = {row for earlier in seen.answers(0, answer.started) for row in earlier.rows}
+            if lost := written - set(answer.rows):
+                found.append(Fault(seen.service.name, "it answers without its rows", f"{len(lost)} of {len(written)}"))
+    return found
+
+
+def link_faults(evidence: list[Evidence], healed: float) -> list[Fault]:
+    """A container that has only lost its link still writes, so no other may start before that link is back."""
+    found = return_faults(evidence, "its host's link")
+    for seen in evidence:
+        if _is_only_writer(seen.service) and seen.hosts_before == {seen.lost_host}:
+            others = [answer for answer in seen.answers(seen.cut) if seen.cut < answer.started < healed]
+            if seen.hosts_of(others) - {seen.lost_host}:
+                found.append(Fault(seen.service.name, "it has two writers"))
+    return found
+
+
+def return_faults(evidence: list[Evidence], event: str) -> list[Fault]:
+    """Each service that answered before the event does so after it."""
+    stopped = [seen.service for seen in evidence if seen.ran_before and not seen.service.job and not seen.final]
+    return [Fault(service.name, f"it is not back after {event}") for service in stopped]
+
+
+def drain_faults(evidence: list[Evidence]) -> list[Fault]:
+    """No replicated service needs a host whose drain was accepted. A lease may need its vote."""
+    judged = [seen for seen in evidence if seen.service.replicas and seen.service.standby != "auto"]
+    return return_faults(judged, "a drain and a power cut")
+
+
+def _is_only_writer(service: Service) -> bool:
+    return service.data != "none" and service.replicas == 1 and service.standby != "auto" and not service.job
 
 
 def offline_faults(evidence: list[Evidence]) -> list[Fault]:

@@ -17,6 +17,8 @@ from script import (
     Cut,
     Deploy,
     Drain,
+    LinkCut,
+    Move,
     Offline,
     Reboot,
     Scale,
@@ -106,8 +108,27 @@ def drain(random: Random, script: Script) -> list[Step]:
     last = [step for step in script.steps if isinstance(step, Drain | Activate)][-1:]
     if last and isinstance(last[0], Drain):
         return [Activate(last[0].host)]
-    host = random.choice(script.cluster.workers)
-    return [Drain(host)] if random.choice([True, False]) else [Drain(host), Activate(host)]
+    step = Drain(random.choice(script.cluster.workers), moves_volumes=random.choice([True, False]))
+    return [step] if random.choice([True, False]) else [step, Activate(step.host)]
+
+
+def link_cut(random: Random, script: Script) -> list[Step]:
+    writers = [service.name for service in script.services if service.data != "none" and not service.job]
+    return [LinkCut(random.choice(writers or script.cluster.names))]
+
+
+def move(random: Random, script: Script) -> list[Step]:
+    names = [service.name for service in script.services if service.data == "volume" and not service.job]
+    return [Move(random.choice(names))] if names else link_cut(random, script)
+
+
+def paused_update(random: Random, script: Script) -> list[Step]:
+    """A node of the service is lost while its update is paused. The next deploy mends it."""
+    names = [service.name for service in script.services if service.data == "none" and not service.job]
+    if not names:
+        return deploy(random, script)
+    name = random.choice(names)
+    return [Deploy(name, is_broken=True), Cut(name), Deploy(name)]
 
 
 def deploy(random: Random, script: Script) -> list[Step]:
@@ -151,7 +172,7 @@ TRAITS: dict[Callable[[Random, Service, Script], Service], float] = {
     on_host_port: 0.25,
     dependent: 0.25,
 }
-EVENTS: list[Callable[[Random, Script], list[Step]]] = [reboot, reboot, drain, deploy, scale]
+EVENTS: list[Callable[[Random, Script], list[Step]]] = [reboot, drain, link_cut, move, paused_update, deploy, scale]
 
 
 def allowed_hosts(service: Service, cluster: Cluster) -> list[str]:

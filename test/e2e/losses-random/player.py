@@ -10,8 +10,8 @@ from dataclasses import asdict, replace
 from functools import partial
 from pathlib import Path
 
-from clients import Clients, Observer, ask, now
-from compose import STACK, port_of, write_checkout
+from clients import Clients, now
+from compose import STACK, write_checkout
 from fleet import NODE_DOWN_SECONDS, TIME_FACTOR, Failure, Fleet
 from judge import (
     FINAL_SECONDS,
@@ -19,64 +19,52 @@ from judge import (
     Evidence,
     Fault,
     condition_faults,
+    data_faults,
+    drain_faults,
     effect_of,
     faults,
+    link_faults,
     offline_faults,
     reboot_faults,
+    return_faults,
     stall_faults,
 )
-from script import Activate, Cut, Deploy, Drain, Offline, Reboot, Scale, Script, SiteCut, Stall, Step, line_of
+from script import (
+    Activate,
+    Cut,
+    Deploy,
+    Drain,
+    LinkCut,
+    Move,
+    Offline,
+    Reboot,
+    Scale,
+    Script,
+    SiteCut,
+    Stall,
+    Step,
+    line_of,
+)
+from stage import QUIET_SECONDS, Stage, await_start_of_minute, wait_until
 
 # The least time for which clients watch after a cut. By then a service that can start elsewhere has done so.
 WATCH_SECONDS = NODE_DOWN_SECONDS + 10 + int(os.environ.get("LOSSES_WATCH", "0"))
 # The same if a lease has to expire, which may start a failover or stop a service that has power.
 LEASE_WATCH_SECONDS = WATCH_SECONDS + 10
-# The watch also lasts until no container has started for this long.
-QUIET_SECONDS = 5
 # The time that a forecast gets to come true, if it has not when the watch would end.
 PATIENCE_SECONDS = 75 * TIME_FACTOR
 # After a site's power cut, a database's host gets this long to boot.
 BOOT_WAIT_SECONDS = 120
 # The longest time until a stall is reported: the next probe, its minute without an answer, and the next check.
 STALL_SECONDS = 30 + 60 + 5
+LINK_CUT_SECONDS = 30
 
 
-def wait_until(condition: Callable[[], bool], seconds: float) -> bool:
-    deadline = now() + seconds
-    while not condition():
-        if now() > deadline:
-            return False
-        time.sleep(0.4)
-    return True
-
-
-def await_start_of_minute() -> None:
-    """No scheduled run is due for a while after this."""
-    wait_until(lambda: 3 < time.time() % 60 < 36, 60)
-
-
-class Player:
-    def __init__(self, script: Script, fleet: Fleet) -> None:
-        self.script, self.fleet = script, fleet
-        self.services = list(script.services)
-        self.jobs = [service for service in script.services if service.job]
-        self.has_lease = any(service.standby == "auto" for service in script.services)
-        self.versions: dict[str, int] = {}
-        self.observer = Observer(script.cluster.names)
-        self.began = now()
-        # Each with the number of its step.
-        self.faults: list[tuple[int, Fault]] = []
-        self.step = -1
-
-    def note(self, text: str) -> None:
-        line = f"{now() - self.began:5.0f} s  {text}"
-        print(line, flush=True)
-        print(f"== {line}", file=self.fleet.transcript, flush=True)
-
+class Player(Stage):
     def play(self) -> None:
         self.fleet.create_cluster()
         self.note("the first deploy")
-        write_checkout(self.fleet.checkout, self.services, self.versions)
+        write_checkout(self.fleet.checkout, self.services, self.versions, self.broken)
         self.fleet.run("deploy_shop")
         self.settle()
         for number, step in enumerate(self.script.steps):
@@ -89,13 +77,19 @@ class Player:
         match step:
             case Reboot(target, off_seconds):
                 self.reboot(target, off_seconds)
-            case Drain(host):
-                self.fleet.run("api", "node", "drain", host, "--deadline", "5s")
+            case Drain(host, moves_volumes):
+                self.drain(host, moves_volumes)
+            case Move(name):
+                self.move(name)
+            case LinkCut(target):
+                self.cut_link(target)
             case Activate(host):
                 self.fleet.run("api", "node", "activate", host)
-            case Deploy(name):
+            case Deploy(name, is_broken):
                 self.versions[name] = self.versions.get(name, 0) + 1
+                self.broken = {name} if is_broken else set()
                 self.deploy()
+                self.await_pauses()
             case Scale(name, replicas):
                 self.services = [replace(s, replicas=replicas) if s.name == name else s for s in self.services]
                 self.deploy()
@@ -109,61 +103,11 @@ class Player:
                 self.stall(target)
 
     def deploy(self) -> None:
-        write_checkout(self.fleet.checkout, self.services, self.versions)
+        write_checkout(self.fleet.checkout, self.services, self.versions, self.broken)
         # A drain or a failover may have made the file unacceptable. The cluster then stays as it is.
         status, _, errors = self.fleet.attempt("deploy_shop")
         if status:
             self.note(f"  the deploy is refused: {errors.strip()[-300:]}")
-
-    def settle(self) -> None:
-        """Waits until Warren has nothing left to do, because a forecast is of a cluster at rest."""
-        last, since = None, now()
-
-        def is_at_rest() -> bool:
-            nonlocal last, since
-            tasks = {
-                (task["id"], task["desiredState"].rpartition("_")[2], task["status"]["state"].rpartition("_")[2])
-                for task in self.fleet.read("stack", "ps", STACK)
-            }
-            if tasks != last:
-                last, since = tasks, now()
-            is_changing = any(
-                state not in ("RUNNING", "PENDING") if desired == "RUNNING" else state == "RUNNING"
-                for _, desired, state in tasks
-            )
-            is_pending = any(task[1:] == ("RUNNING", "PENDING") for task in tasks)
-            return not is_changing and now() - since > (5 if is_pending else 1.5)
-
-        if not wait_until(is_at_rest, 40 * TIME_FACTOR):
-            self.note("  the tasks do not come to rest")
-
-    def await_standbys(self) -> None:
-        """Those of the services that have run. One may never become ready, as when the only other node is drained."""
-        wanted = [s for s in self.services if s.standby != "none" and self.observer.reports[s.name]]
-
-        def are_ready() -> bool:
-            statuses = [volume.get("standbyStatus", {}) for volume in self.fleet.read("volume", "list")]
-            copied = [status for status in statuses if status.get("state") == "ok"]
-            # No wait makes room on a full node.
-            automatic = [s for s in copied if s.get("autoReady") or "would not start" in s.get("failoverObstacle", "")]
-            return len(copied) >= len(wanted) and len(automatic) >= sum(s.standby == "auto" for s in wanted)
-
-        if wanted and not wait_until(are_ready, 20 * TIME_FACTOR):
-            self.note("  a standby is not ready")
-
-    def await_ports(self) -> None:
-        """A mesh port opens on a host that has just booted a moment after that host is ready."""
-
-        def are_open() -> bool:
-            for service in self.services:
-                if not service.job and not service.host_port:
-                    port = port_of(service, self.services)
-                    if len({bool(ask(host, port, service)) for host in self.script.cluster.workers}) > 1:
-                        return False
-            return True
-
-        if not wait_until(are_open, 30 * TIME_FACTOR):
-            self.note("  a mesh port answers on only some hosts")
 
     def await_spare_images(self, host: str) -> None:
         """A copy that is under way would arrive between the forecast and the cut. Most scripts have none by now."""
@@ -173,20 +117,6 @@ class Player:
 
         if not wait_until(have_arrived, 10 * TIME_FACTOR):
             self.note("  an image has no spare copy")
-
-    def await_pulls(self) -> None:
-        """Until no node has got an image for a while. No forecast shows that a spare copy is still to be pulled."""
-        last, since = None, now()
-
-        def are_over() -> bool:
-            nonlocal last, since
-            counts = [len(self.fleet.read("image", "list", "--node", host)) for host in self.script.cluster.workers]
-            if counts != last:
-                last, since = counts, now()
-            return now() - since > QUIET_SECONDS
-
-        if not wait_until(are_over, 40 * TIME_FACTOR):
-            self.note("  the images do not come to rest")
 
     def run_jobs(self) -> None:
         """Each job runs once now, so that its data is known, and a long one stays under way."""
@@ -343,6 +273,60 @@ class Player:
                 self.note(f"  {seen.service.name:8} {'reboot':36} seen: {place if seen.final else 'stops'}")
         self.report_faults([], reboot_faults(evidence), evidence)
 
+    def cut_link(self, target: str) -> None:
+        self.await_standbys()
+        host = self.host_of(target)
+        clients = Clients(self.services, self.script.cluster.workers, self.observer)
+        with clients.asking():
+            time.sleep(FINAL_SECONDS)
+            self.fleet.run("cut_links", host)
+            began = now()
+            time.sleep(LINK_CUT_SECONDS)
+            healed = now()
+            self.fleet.run("fleet_heal", host)
+            self.fleet.await_nodes()
+            self.settle()
+            self.judge_end("link cut", partial(clients.evidence, host, began), partial(link_faults, healed=healed))
+
+    def move(self, name: str) -> None:
+        clients = Clients(self.services, self.script.cluster.workers, self.observer)
+        with clients.asking():
+            time.sleep(FINAL_SECONDS)
+            began = now()
+            status, _, _ = self.fleet.attempt("api", "volume", "move", f"{STACK}_{name}")
+            event = "refused move" if status else "move"
+            self.judge_end(event, partial(clients.evidence, "", began), partial(return_faults, event="a move"))
+
+    def drain(self, host: str, moves_volumes: bool) -> None:
+        command = ["api", "node", "drain", host, "--deadline", "5s", *(["--move-volumes"] if moves_volumes else [])]
+        clients = Clients(self.services, self.script.cluster.workers, self.observer)
+        with clients.asking():
+            time.sleep(FINAL_SECONDS)
+            began = now()
+            status, _, errors = self.fleet.attempt(*command)
+            if status == 0:
+                self.cut_power([host], clients)
+                time.sleep(WATCH_SECONDS)
+                self.judge_end("drain", partial(clients.evidence, host, began), drain_faults)
+        if status == 0:
+            self.fleet.switch_on(host)
+            return
+        if "nothing was changed" not in errors:
+            raise Failure(f"a drain has failed after it began:\n{errors[-1500:]}")
+        self.note(f"  {host:8} {'refused drain':36} seen: refused drain")
+        # A volume that no node can take makes even a forced drain exit with 1.
+        self.fleet.attempt(*command, "--force")
+
+    def judge_end(
+        self, event: str, gather: Callable[[], list[Evidence]], judge: Callable[[list[Evidence]], list[Fault]]
+    ) -> None:
+        """Judges an event that has no forecast, once its services have had the time to come back."""
+        time.sleep(FINAL_SECONDS)
+        wait_until(lambda: not judge(gather()), PATIENCE_SECONDS)
+        evidence = gather()
+        self.note(f"  {'':8} {event:36} seen: {event}")
+        self.report_faults([], judge(evidence), evidence)
+
     def take_site_offline(self, last_host_first: bool) -> None:
         site = self.script.cluster.edge_site
         clients = Clients(self.services, self.script.cluster.workers, self.observer)
@@ -361,17 +345,6 @@ class Player:
             evidence = clients.evidence("", began)
         self.note(f"  {' '.join(site):8} {'offline':36} seen: returns")
         self.report_faults([], offline_faults(evidence), evidence)
-
-    def await_return(self, evidence: list[Evidence]) -> None:
-        """No verdict promises that a service returns with its node, so one that does not is only noted."""
-        services = [seen.service for seen in evidence if seen.ran_before and not seen.service.job]
-
-        def missing() -> list[str]:
-            hosts = self.script.cluster.workers
-            return [s.name for s in services if not any(ask(host, port_of(s, self.services), s) for host in hosts)]
-
-        if not wait_until(lambda: not missing(), 30 * TIME_FACTOR):
-            self.note(f"  still down, although the host is back: {' '.join(missing())}")
 
     def watch(
         self, gather: Callable[[], list[Evidence]], since: float, judge: Callable[[list[Evidence]], list[Fault]]
@@ -410,7 +383,7 @@ class Player:
         self.report_faults(effects, found, evidence)
 
     def report_faults(self, effects: list[Effect], found: list[Fault], evidence: list[Evidence]) -> None:
-        for fault in found:
+        for fault in found + data_faults(evidence):
             self.faults.append((self.step, fault))
             self.note(f"FAULT {fault.service}: {fault.claim} {fault.detail}")
             for seen in evidence:

@@ -74,7 +74,10 @@ class Reboot:
 
 @dataclass(frozen=True)
 class Drain:
+    """If Warren accepts it, the host loses its power, and boots again. Otherwise the drain is forced."""
+
     host: str
+    moves_volumes: bool = False
 
 
 @dataclass(frozen=True)
@@ -85,6 +88,15 @@ class Activate:
 @dataclass(frozen=True)
 class Deploy:
     """A new version of a service; for a built one, a new image."""
+
+    service: str
+    # Whether that version exits at once, so that its update pauses.
+    is_broken: bool = False
+
+
+@dataclass(frozen=True)
+class Move:
+    """Moves the service's volume to another node, while clients write."""
 
     service: str
 
@@ -103,6 +115,13 @@ class Cut:
     target: str
     # Whether no host reaches the registry, from before the forecast until the judgement.
     registry_away: bool = False
+
+
+@dataclass(frozen=True)
+class LinkCut:
+    """The target keeps its power, but has no link for half a minute."""
+
+    target: str
 
 
 @dataclass(frozen=True)
@@ -133,8 +152,8 @@ class Offline:
     last_host_first: bool = False
 
 
-Targeted = Reboot | Cut | SiteCut | Stall
-Step = Drain | Activate | Deploy | Scale | Offline | Targeted
+Targeted = Reboot | Cut | LinkCut | SiteCut | Stall
+Step = Drain | Activate | Deploy | Move | Scale | Offline | Targeted
 KINDS = {kind.__name__.lower(): kind for kind in (Cluster, Service, *Step.__args__)}
 
 

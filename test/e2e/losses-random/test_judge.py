@@ -12,7 +12,10 @@ from judge import (
     Evidence,
     Sample,
     condition_faults,
+    data_faults,
+    drain_faults,
     faults,
+    link_faults,
     offline_faults,
     reboot_faults,
     stall_faults,
@@ -218,6 +221,27 @@ class RebootTest(unittest.TestCase):
         self.assertTrue(reboot_faults([replaced(AUTOMATIC, OLD, None)]))
         self.assertFalse(reboot_faults([replaced(DATABASE, OLD, None)]))
         self.assertFalse(reboot_faults([replaced(replace(WEB, data="cache"), OLD, NEW)]))
+
+
+class DataTest(unittest.TestCase):
+    def test_an_only_replica_answers_with_all_its_rows_or_not_at_all(self) -> None:
+        for data in ("cache", "volume", "path", "absolute", "shared-long"):
+            service = replace(WEB, data=data)
+            self.assertTrue(data_faults([replaced(service, OLD, NEW)]))
+            self.assertFalse(data_faults([replaced(service, OLD, RESTORED), replaced(service, OLD, None)]))
+        for service in (WEB, AUTOMATIC, replace(WEB, data="cache", replicas=2)):
+            self.assertFalse(data_faults([replaced(service, OLD, NEW)]))
+
+    def test_no_second_writer_starts_while_a_link_is_away(self) -> None:
+        shared = replace(WEB, data="shared")
+        self.assertTrue(link_faults([replaced(shared, OLD, RESTORED)], healed=115))
+        self.assertFalse(link_faults([replaced(shared, OLD, RESTORED)], healed=105))
+        self.assertFalse(link_faults([replaced(shared, OLD, OLD), replaced(WEB, OLD, NEW)], healed=115))
+        self.assertTrue(link_faults([replaced(WEB, OLD, None)], healed=115))
+
+    def test_no_replicated_service_stops_with_a_drained_host(self) -> None:
+        self.assertTrue(drain_faults([replaced(DATABASE, OLD, None)]))
+        self.assertFalse(drain_faults([replaced(WEB, OLD, NEW), replaced(replace(WEB, replicas=0), OLD, None)]))
 
 
 class ClientsTest(unittest.TestCase):
