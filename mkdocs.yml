@@ -78,6 +78,7 @@ nav:
       - reference/builds.md
       - reference/new-images.md
       - reference/data.md
+      - reference/moves.md
       - reference/standbys.md
       - reference/losses.md
       - reference/backups.md

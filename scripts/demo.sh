@@ -115,8 +115,6 @@ TXT
 down() {
   [ "$(id -u)" = 0 ] || fail "run this as root"
   if daemon_pid >/dev/null || [ -d "$state" ]; then
-    # The demo of 0.3.0 and earlier ran the release build.
-    [ -x "$warren" ] || warren=$PWD/bin/warren
     [ -x "$warren" ] || fail "the demo's binary is gone; run 'make demo' to build it, then 'make demo-down'"
     start_daemon >/dev/null
     while read -r name; do

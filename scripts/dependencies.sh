@@ -77,7 +77,7 @@ for purpose in "$@"; do
       need_file /lib/systemd/systemd-journald systemd
       need_file /usr/share/zoneinfo/UTC tzdata
       need buildah buildah
-      # The upgrade test runs 0.1.0, which needs them.
+      # The scenario old-containers runs 0.1.0, which needs them.
       [ -x /opt/cni/bin/bridge ] || [ -x /usr/lib/cni/bridge ] || missing+=(containernetworking-plugins)
       need python3 python3
       ;;
