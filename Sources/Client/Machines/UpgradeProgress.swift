@@ -16,12 +16,12 @@ package struct UpgradeProgress {
     self.volumes = volumes
   }
 
-  /// Refuses an upgrade in which managers would run side by side that are more than one release apart. Outdated workers
-  /// are no obstacle, since the upgrade is their cure.
+  /// Refuses an upgrade in which nodes would run side by side that are more than one release apart. Outdated workers
+  /// of newer managers are no obstacle, since the upgrade is their cure.
   package static func requireOneStep(from nodes: [ClusterNode], to version: String) throws(WarrenError) {
     let managers = nodes.filter(\.holdsLog)
     let outdated = managers.filter(\.isOutdated)
-    let skipsPrevious = managers.count > 1 && WarrenVersion.isOlder(WarrenVersion.previous, than: version)
+    let skipsPrevious = nodes.count > 1 && WarrenVersion.isOlder(WarrenVersion.previous, than: version)
     // The upgrade announces each restart to the managers, which they understand since 0.5.0.
     let lacksCalls = outdated.contains { WarrenVersion.isOlder($0.description.warrenVersion, than: "0.5.0") }
     if outdated.isEmpty || !skipsPrevious && !lacksCalls { return }

@@ -80,9 +80,12 @@ import WarrenProto
     #expect(upgradeRefusal(from: [previous, previous, "0.7.0"], to: previous) == nil)
   }
 
-  @Test func aSingleManagerIsUpgradedInOneStepIfItUnderstandsTheCommand() {
-    #expect(upgradeRefusal(from: ["0.5.0"], to: current) == nil)
-    #expect(upgradeRefusal(from: ["0.4.0"], to: current)?.hasSuffix("apt install ./warren_\(current)_ARCH.deb") == true)
+  @Test func onlyASingleServerSkipsThePreviousReleaseIfItUnderstandsTheCommand() throws {
+    try UpgradeProgress.requireOneStep(from: [node("m1", .manager, "0.5.0")], to: current)
+    #expect(throws: WarrenError.self) {
+      try UpgradeProgress.requireOneStep(from: [node("m1", .manager, "0.4.0")], to: current)
+    }
+    #expect(upgradeRefusal(from: ["0.7.0"], to: current)?.hasSuffix("apt install ./warren_\(current)_ARCH.deb") == true)
   }
 
   @Test func anOutdatedWorkerIsNoObstacleToAnUpgrade() {
