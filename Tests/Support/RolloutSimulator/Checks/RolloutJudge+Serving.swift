@@ -9,7 +9,10 @@ extension RolloutJudge {
     var taken: Set<SlotKey> = []
     for (key, slot) in step.slots {
       let lost = slot.before.filter { task in
-        step.serves(task) && !step.isForfeit(task) && !slot.after.contains { $0.id == task.id && step.serves($0) }
+        // In a drain, a task that must not run twice stops before its replacement starts.
+        if step.isDraining(task), task.spec.restart.condition == .none { return false }
+        return step.serves(task) && !step.isForfeit(task)
+          && !slot.after.contains { $0.id == task.id && step.serves($0) }
       }
       // Tasks that a scale-down removes with their slot are not the rollout's doing.
       guard
@@ -100,8 +103,14 @@ extension RolloutJudge {
       throw Violation(
         .revisions, "\(task.displayName)@\(task.revision) (\(task.id)) is of a revision that nobody wants")
     }
+    // While a failed update is paused, a slot that has to leave a node returns to the revision that served.
+    let hasLeftNode = slot.before.contains {
+      $0.status.state == .orphaned || step.node($0).map { $0.state == .down || $0.availability == .drain } == true
+    }
+    let returns = rollout.state == .paused && rollout.isPausedByFailure && hasLeftNode
     // Until a blue-green rollout is promoted, lost tasks of the serving set are recreated with their old revision.
-    if ledger.reached.contains(key), !ledger.waiting.contains(key), step.blueGreen == nil || rollout.state == .promoted
+    if ledger.reached.contains(key), !ledger.waiting.contains(key), !returns,
+      step.blueGreen == nil || rollout.state == .promoted
     {
       throw Violation(
         .forward, "\(task.displayName) goes back to revision \(task.revision), after it had come to \(rollout.to)")

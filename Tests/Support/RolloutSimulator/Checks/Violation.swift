@@ -7,7 +7,7 @@ package struct Violation: Error, Equatable, CustomStringConvertible {
     case pace = "parallelism and delay are respected"
     case failures = "each failed task counts once, others never, and the policy's action follows"
     case pause = "a paused rollout begins no further slot"
-    case forward = "a slot never goes back within a rollout"
+    case forward = "a slot never goes back within a rollout that has not failed"
     case revisions = "revisions are unique, at most ten, and mean what they meant"
     case uniqueness = "a slot has one task of a revision"
     case completion = "a rollout is complete when all slots are"

@@ -63,8 +63,10 @@ extension RolloutSimulation {
     for node in store.nodes where node.availability == .drain {
       guard let deadline = node.drainDeadline, deadline + .seconds(1) <= time else { continue }
       counts[.drainDeadline] += 1
+      // A task that must not run twice stays until its node is back, and can confirm its end.
       let task = store.tasks(onNode: node.id).first {
         !$0.hasData && $0.desiredState == .running && !$0.status.state.isTerminal && $0.status.state != .pending
+          && !(node.state == .down && $0.spec.restart.condition == .none)
       }
       if let task { throw Violation(.drain, "\(task.displayName) (\(task.id)) is still wanted on \(node.id)") }
     }
