@@ -70,7 +70,7 @@ check_alerts() {
 
 check_standbys() {
   local files
-  check "ledger fails over to the recorded replica" m1 volume failover ledger --yes --timeout 2m
+  check "ledger fails over to the recorded replica" m1 volume failover ledger --yes --machine-is-off --timeout 2m
   check "its service runs on the standby's node" eventually 30 runs_on h1 site_ledger w3
   check "with the recorded files" matches site/ledger view_mounted h1 site_ledger
   require "containerd starts" start_containerd h2
@@ -104,7 +104,7 @@ check_lost_site() {
   require "containerd starts" start_containerd h4
   require "Traefik is imported" import_proxy_image h4
   require "the repository restores the cluster on a new machine" \
-    warren_on h4 cluster restore --from /srv --password-file "$MACHINE/password" --node-id w3
+    warren_on h4 cluster restore --from /srv --password-file "$MACHINE/password" --node-id w3 --workers-lost
   require "it starts" starts h4 start
   for name in specs alerts certificates ingress routes; do
     check "it has the recorded $name" matches "site/$name" "view_$name" h4

@@ -240,7 +240,7 @@ check_whole_depot() {
 }
 
 # fail_over SERVICE: unless it has failed over by itself.
-fail_over() { runs_on h1 "$1" w3 || m1 volume failover "$(data_of "$1")" --yes --timeout 3m; }
+fail_over() { runs_on h1 "$1" w3 || m1 volume failover "$(data_of "$1")" --yes --machine-is-off --timeout 3m; }
 
 # w2 stays off, so w3 has only what the release has sent it.
 check_depot_without_primary() {

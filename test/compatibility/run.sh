@@ -62,6 +62,9 @@ matches() {
   # A service is stored once more when it gets its virtual IP, and a task or a volume when its data gets its records.
   [[ ! $1 =~ ^(services|revisions|tasks|volumes)$ ]] || filter='del(.[].meta | .version, .updatedAt)'
   [ "$1" != manager ] || filter='del(.description.featureLevel)'
+  # Before 0.9.0, a file's standby without the key was manual. No such recorded file has the key.
+  [ "$1" != compose ] || is_at_least 0.9.0 ||
+    filter='del(.. | objects | .failover | select(. == "FAILOVER_MODE_MANUAL"))'
   # h5 has the restored backup, in which a schedule goes on from the time of the restore.
   [ "$*" != 'services view_services h5' ] || filter+=' | del(.[].scheduleState.since)'
   "${@:2}" | "$COMPATIBILITY/contains.py" <(jq "$filter" "$release/expected/$1.json")

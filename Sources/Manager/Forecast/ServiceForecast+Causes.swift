@@ -164,7 +164,8 @@ extension ServiceForecast {
     let obstacle = data.lazy.compactMap { before.standbyGroup(of: $0.id) }.first.flatMap {
       loss.failoverObstacles[$0.id]
     }
-    if placement.policy?.failover == .auto {
+    let isFenced = data.contains { before.standbyGroup(of: $0.id)?.policy.failover.hasFence == true }
+    if placement.policy?.failover == .auto || isFenced && placement.records.needNoCopy {
       let group = data.lazy.compactMap { after.view.standbyGroup(of: $0.id) }.first
       if let short = group.flatMap({ FailoverRoom.shortage(of: $0, in: after.view, now: after.now) }),
         short.text == obstacle
@@ -176,7 +177,8 @@ extension ServiceForecast {
       let reason = "\(place), and would not fail over: \(lasting ?? obstacle ?? "the standby has no copy yet")"
       return Explanation(cause: .data, reason: reason, advice: "see: warren volume inspect \(name)")
     }
-    let lack = placement.policy == nil ? "which has no standby" : "whose failover is manual"
+    var lack = placement.policy == nil ? "which has no standby" : "whose failover is manual"
+    if placement.policy?.failover == .lossless { lack = "whose failover waits for a command if it loses writes" }
     let reason = data.needNoCopy ? place : "\(place), \(lack)"
     if let lasting {
       return Explanation(cause: .data, reason: reason, advice: "no automatic failover is possible: \(lasting)")

@@ -95,12 +95,10 @@ extension ManagerAPI {
       try await withThrowingDiscardingTaskGroup { group in
         for run in runs {
           group.addTask {
-            let isWhole = try await run.perform(try backupContext()) { progress in
-              var message = progress.wire(at: run.destination.name)
-              if progress.result?.subject == BackupRecord.state { message.leftOut = run.leftOut }
-              try await response.write(message)
+            let failed = try await run.perform(try backupContext()) { progress in
+              try await response.write(progress.wire(at: run.destination.name))
             }
-            if !isWhole { audit?.noteFailure() }
+            if !failed.isEmpty { audit?.noteFailure() }
           }
         }
       }

@@ -28,6 +28,11 @@ extension ManagerAPI {
     guard failover.group == group.id.rawValue else {
       throw WarrenError(.failedPrecondition, "volume \(volume.name) has another standby now; run the command again")
     }
+    if !request.machineIsOff, view.unfinishedFailover(of: group.id) == nil, !failover.isSwitchover {
+      let plan = try FailoverPlan(group, in: view)
+      let reading = try await copier.readReplica(of: group, now: store.now())
+      if let refusal = plan.refusalUnlessOff(with: reading) { throw refusal }
+    }
     let operations = try await start("StartFailover", requestID: request.requestID) {
       [try FailoverPlan.start(failover, of: volume.name, in: &$0)]
     }
@@ -49,6 +54,7 @@ extension ManagerAPI {
     let failover = try plan.request(with: reading)
     response.failover = failover.wire
     response.fenced = reading?.isFenced(in: group) == true
+    response.refusalUnlessOff = plan.refusalUnlessOff(with: reading)?.message ?? ""
     response.warnings = plan.warnings(about: reading, in: view)
     if view.isReady(group.primary), let fault = group.fault { response.primaryFault = fault.text }
     if let time = failover.dataTime, !failover.isLossless { response.age = (store.now() - time).wire }

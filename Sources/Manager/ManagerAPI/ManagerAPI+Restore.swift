@@ -26,7 +26,9 @@ extension ManagerAPI {
       let listing = try await context.whileConnected { [restore] in
         try await RestoreSources(sealer: sealer).list(for: restore, in: view)
       }
-      if restore.scope != .lost { plan = try RestorePlan(restore, from: listing, in: store.view) }
+      if restore.scope != .lost {
+        plan = try RestorePlan(restore, from: await listing.surveyed(for: restore, operationContext), in: store.view)
+      }
     }
     var response = Warren_V1_StartRestoreResponse()
     response.findings = plan?.findings.map(\.wire) ?? []

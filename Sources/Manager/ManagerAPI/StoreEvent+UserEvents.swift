@@ -112,9 +112,6 @@ extension StoreEvent {
     if old?.succeededAt != new.succeededAt {
       let frozen = "a backup froze its writers for \(new.freezeText)"
       if new.frozenFor > .zero { events.append(.make(.volume, "frozen", id: new.subject, message: frozen)) }
-      if new.subject == BackupRecord.state, !new.warning.isEmpty {
-        events.append(.make(new, "left-out", name: "backup", message: new.warning))
-      }
     }
     if !new.error.isEmpty, !new.isRunning, (old?.failures, old?.attemptedAt) != (new.failures, new.attemptedAt) {
       // A leader before 0.7.0 stores no title.

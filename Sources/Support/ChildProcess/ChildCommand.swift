@@ -22,6 +22,8 @@ package struct ChildCommand: Sendable {
     case inherited
     /// Low CPU and disk priority, and the first target of the OOM killer. The program also ends when this process does.
     case background
+    /// Like `background`, but with normal CPU and disk priority.
+    case urgent
   }
 
   package struct Exit<Value: Sendable>: Sendable {
@@ -136,15 +138,12 @@ package struct ChildCommand: Sendable {
 
   /// A chain of commands that lower the priority. Each execs the next, so the program and its children inherit it.
   private var wrapper: [String] {
-    guard priority == .background else { return [] }
+    if priority == .inherited { return [] }
+    let bound = ["setpriv", "--pdeathsig", needsCleanup ? "INT" : "KILL", "choom", "--adjust=1000", "--"]
+    if priority == .urgent { return bound }
     // Do not use the idle scheduling classes. On a busy node they could starve a data transfer, and an application may
     // be stopped until that transfer ends.
-    return [
-      "setpriv", "--pdeathsig", needsCleanup ? "INT" : "KILL",
-      "choom", "--adjust=1000", "--",
-      "nice", "--adjustment=5",
-      "ionice", "--ignore", "--class=best-effort", "--classdata=7",
-    ]
+    return bound + ["nice", "--adjustment=5", "ionice", "--ignore", "--class=best-effort", "--classdata=7"]
   }
 
   private func configuration() throws -> Configuration {

@@ -37,6 +37,7 @@ extension BackupSnapshot {
     add("allocated", allocatedBytes.map { "\($0)" } ?? "")
     add("path", volume.path)
     add("device", volume.options.boundPath ?? "")
+    if volume.needsMount { add("mount", volume.options.type) }
     if let origin = volume.origin { add("origin", origin.project, origin.path) }
     if let owner = volume.owner {
       add("owner", owner.serviceID.rawValue, owner.serviceName, "\(owner.slot)", owner.target)
@@ -81,6 +82,7 @@ extension BackupSnapshot {
     record.path = one("path") ?? ""
     if record.isPath, name.hasSuffix(":\(record.path)") { record.name = record.path }
     if let device = one("device") { record.options = VolumeOptions(["type": "none", "o": "bind", "device": device]) }
+    if let type = one("mount") { record.options = VolumeOptions(["type": type]) }
     record.origin = all("origin", count: 2).first.map { .init(project: $0[0], path: $0[1]) }
     record.owner = all("owner", count: 4).first.map {
       .init(serviceID: ServiceID($0[0]), serviceName: $0[1], slot: Int($0[2]) ?? 0, target: $0[3])

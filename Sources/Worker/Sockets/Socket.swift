@@ -78,6 +78,18 @@ package final class Socket: Sendable {
     for option in [SO_RCVTIMEO, SO_SNDTIMEO] { set(option, to: timeval(tv_sec: seconds, tv_usec: 0)) }
   }
 
+  /// The shortest round trip that the kernel has measured on this TCP connection.
+  package var shortestRoundTrip: Duration? {
+    // `tcpi_min_rtt`, in microseconds, is this word of Linux's `tcp_info`. The C library's header ends before it.
+    let word = 37
+    var info = [UInt32](repeating: .max, count: word + 1)
+    var size = socklen_t(info.count * MemoryLayout<UInt32>.size)
+    guard getsockopt(descriptor, Int32(IPPROTO_TCP), TCP_INFO, &info, &size) == 0, info[word] != .max else {
+      return nil
+    }
+    return .microseconds(info[word])
+  }
+
   package func setNonblocking() { _ = fcntl(descriptor, F_SETFL, O_NONBLOCK) }
 
   /// Shuts the socket down, which wakes any thread that is blocked receiving from it.

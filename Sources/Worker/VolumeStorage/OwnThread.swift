@@ -8,6 +8,7 @@ package func onOwnThread<Value: Sendable>(
   _ work: @escaping @Sendable () throws -> Value
 ) async throws -> Value {
   let (results, sink) = AsyncStream.makeStream(of: Result<Value, any Error>.self)
+  let priority = priority.effective
   Thread.detachNewThread { if case .terminated = sink.yield(Result { try priority.run(work) }) { abandoned() } }
   for await result in results { return try result.get() }
   throw CancellationError()

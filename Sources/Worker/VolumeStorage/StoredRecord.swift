@@ -43,6 +43,7 @@ struct StoredRecord: Codable, Equatable, Sendable {
   /// Nanoseconds since 1970.
   var usedAt: Int64?
   var deletedAt: Int64?
+  var isExpendable: Bool?
   /// The mount point of the file system that held `path` at its last use.
   var mountPoint: String?
   /// Whether `path` is the `device` option of a volume that is declared with `o=bind`.
@@ -88,6 +89,7 @@ struct StoredRecord: Codable, Equatable, Sendable {
     copy.origin = origin.map { ClusterVolume.Origin(project: $0.project, path: $0.path) }
     copy.usedAt = usedAt.map(Timestamp.init(nanosecondsSinceEpoch:))
     copy.deletedAt = deletedAt.map(Timestamp.init(nanosecondsSinceEpoch:))
+    copy.isExpendable = isExpendable == true
     return copy
   }
 }
@@ -105,6 +107,7 @@ extension StoredRecord {
     origin = copy.origin.map { Origin(project: $0.project, path: $0.path) }
     usedAt = copy.usedAt?.nanosecondsSinceEpoch
     deletedAt = copy.deletedAt?.nanosecondsSinceEpoch
+    isExpendable = copy.isExpendable ? true : nil
   }
 }
 

@@ -10,6 +10,12 @@ package enum ThreadPriority: Sendable {
   /// The lowest priority, only for work that nothing waits for.
   case idle
 
+  /// Whether the task copies data that has no ready standby. Its background work then runs at normal priority.
+  @TaskLocal package static var isUrgent = false
+
+  /// The priority that holds for the current task.
+  var effective: ThreadPriority { self == .background && Self.isUrgent ? .normal : self }
+
   /// Blocks until the work has ended.
   ///
   /// Low-priority work runs on a dedicated thread that never resumes a task. Resuming one may start a new thread in

@@ -60,6 +60,17 @@ package actor VolumeMounter {
     return try outcome.get()
   }
 
+  /// Mounts a share or a device for the daemon itself, until `unmount`.
+  /// - Parameter user: tells concurrent callers apart. The same user always gets the same path.
+  package func mount(_ volume: ClusterVolume, for user: String) async throws -> String {
+    // A dot in the name marks a mount point as temporary. After a crash, the initializer removes such points.
+    let path = "\(runDirectory)/\(volume.dataID).\(user)"
+    try await mount(VolumeBinding(volume, at: "", pins: false), on: path)
+    return path
+  }
+
+  package nonisolated func unmount(_ path: String) async { await Self.detachWithoutBlocking(path) }
+
   /// Remembers that a container can write to this path of the node.
   package func noteWritable(_ path: String) async throws {
     try await calls.run(path, "the file system of \(path)") { [writable] in try writable.add(path) }

@@ -67,7 +67,10 @@ package struct VolumeTrash: Sendable {
       throw WarrenError(.notFound, "the trash of its node no longer has \(id); see: warren volume list --deleted")
     }
     try await VolumeDirectories.sync([root])
-    await directories.update(id) { $0.deletedAt = nil }
+    await directories.update(id) {
+      $0.deletedAt = nil
+      $0.isExpendable = nil
+    }
   }
 
   /// Deletes a volume from the trash for good, unless it has been restored. The space is free when this returns.

@@ -59,7 +59,7 @@ import Testing
       volumes: {cache: {x-warren: {standby: false}}, db: {x-warren: {standby: true}}}
       """
     let specs = try Documents().stack(file).services.map(\.spec).sorted { $0.name < $1.name }
-    #expect(specs.map(\.defaultStandby?.failover) == [.auto, .manual, nil, nil, .auto])
+    #expect(specs.map(\.defaultStandby?.failover) == [.auto, .lossless, nil, nil, .auto])
     #expect(specs.map { $0.declinesStandby(at: nil) } == [false, true, false, true, true])
     #expect(specs.map { $0.declinesStandby(at: "/image") } == [false, false, true, true, false])
     #expect(specs.map { $0.declinesStandby(at: "/db") } == [false, false, false, true, false])

@@ -73,6 +73,9 @@ import WarrenProto
     group.members = [volume.id: volume.dataID]
     try stack.cluster.update { [group] in try $0.put(group) }
     #expect(try refusal(of: file { $0.task.container.env = ["A=b"] }) == "")
+    #expect(try refusal(of: file { $0.defaultStandby?.failover = .auto }).contains("x-warren.standby"))
+    try stack.deploy(file { $0.defaultStandby?.failover = .manual })
+    #expect(try refusal(of: file()) == "", "0.8.0 stored its default as manual")
     let changes: [(inout ServiceSpec) -> Void] = [
       { $0.defaultStandby = nil }, { $0.declinedStandbys = ["/data"] }, { $0.task.container.mounts[0].readOnly = true },
     ]

@@ -80,6 +80,15 @@ struct LossForecastTests {
     #expect(effect.reason.contains("manual") && !effect.gap)
   }
 
+  @Test func aDefaultStandbyWaitsForAPersonAfterALoss() throws {
+    var site = try ForecastSite()
+    try site.deploy(ForecastSite.database(.lossless))
+    #expect(try site.copyStandby().policy.failover == .lossless)
+    let effect = try site.effect(on: "db")
+    #expect(effect.summary == "stops: data")
+    #expect(effect.reason.contains("waits for a command") && effect.advice.contains("--failover auto") && !effect.gap)
+  }
+
   @Test func withoutAQuorumNothingMovesAndAWriterLosesItsLease() throws {
     var site = try ForecastSite()
     try site.deploy(ForecastSite.database(.auto))

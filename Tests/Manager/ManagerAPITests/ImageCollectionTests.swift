@@ -71,8 +71,23 @@ import WarrenProto
     }
   }
 
-  @Test func `Unused images stay for a week, or until space is short`() async throws {
+  @Test func `A loaded image stays until a prune, however short the disk`() async throws {
     try await run(["app:1", "new:1"]) { fixture in
+      try await deploy(["app:1"], fixture)
+      try await deploy([], fixture)
+      try await changeNode(fixture) { $0.diskPressure = "nearly full" }
+      #expect(expired(after: ImageRetention.period * 2, fixture).isEmpty)
+    }
+  }
+
+  @Test func `Unused images of a registry stay for a week, or until space is short`() async throws {
+    try await run(["app:1", "new:1"]) { fixture in
+      try await fixture.store.update { transaction in
+        for var record in transaction.view.images {
+          record.origin = .registry
+          try transaction.put(record)
+        }
+      }
       try await deploy(["app:1"], fixture)
       try await deploy([], fixture)
       try await deploy(["app:mistyped"], revision: 1, fixture)

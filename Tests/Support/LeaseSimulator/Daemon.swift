@@ -57,6 +57,14 @@ final class Daemon {
     }
   }
 
+  /// Asks the leader for a manual plan. Only that plan lifts the fence.
+  func expectStop() {
+    guard holder?.terms.isAutomatic == true, let session else { return }
+    world.send(from: machine, to: session.machine) { [node = machine.id, daemon = registration.startedAt] in
+      session.pause(for: daemon, on: node)
+    }
+  }
+
   /// Nil if the change cannot be stored.
   @discardableResult
   private func changeGrantor<Value>(_ change: (inout LeaseGrantor) -> Value) -> Value? {

@@ -17,7 +17,7 @@ struct Faults {
 
   init(_ world: World) {
     self.world = world
-    kinds = Kind.allCases.filter { _ in world.random.chance(55) }
+    kinds = Kind.allCases.filter { world.random.chance(55) || $0 == .kill && world.stopsInOrder }
   }
 
   func strike() {
@@ -31,6 +31,7 @@ struct Faults {
     case .isolation: partition(world.random.chance(40) ? 0 : target.bit)
     case .oneWayCuts:
       for machine in world.machines { machine.cuts = world.random.int(in: 0..<32) & world.random.int(in: 0..<32) }
+    case .kill where world.stopsInOrder: stopInOrder(target, for: length)
     case .kill:
       target.killDaemon()
       world.after(length, target.start)
@@ -68,6 +69,18 @@ struct Faults {
     case .command: world.workingLeader?.failOverByCommand()
     case .siteRestart: restartSite()
     case .repeatedPromotion: repeatPromotion()
+    }
+  }
+
+  /// The daemon ends after its wait for the leader, or earlier on a second signal.
+  private func stopInOrder(_ machine: Machine, for length: VirtualTime) {
+    guard let daemon = machine.daemon, machine.isAwake else { return }
+    daemon.expectStop()
+    world.after(world.time(upTo: 5)) {
+      guard machine.daemon === daemon else { return }
+      if world.bug == .liftsFenceUnanswered { machine.writer?.fenceClosesAt = nil }
+      machine.killDaemon()
+      world.after(length, machine.start)
     }
   }
 
@@ -159,7 +172,7 @@ struct Faults {
   }
 
   private func reconfigure(_ change: (inout LeaseTerms) -> Void) {
-    guard world.workingLeader != nil, world.group.promotion == nil else { return }
+    guard world.workingLeader != nil, world.group.promotion == nil, world.stoppedDaemon == nil else { return }
     world.commit(.reconfiguration) {
       change(&$0)
       $0.generation += 1

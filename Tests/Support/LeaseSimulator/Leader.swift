@@ -34,7 +34,27 @@ final class Leader {
     return grantor.answer(node, epoch: epoch, terms: view, now: now)
   }
 
+  /// Models `StandbyGroups.pause`.
+  func pause(for daemon: Timestamp, on node: NodeID) {
+    guard isConfirmed, Promotion.mayLiftFence(of: node, view), world.registered[node]?.startedAt == daemon else {
+      return
+    }
+    world.stoppedDaemon = daemon
+    setMode(isAutomatic: false, .fenceLifted)
+  }
+
+  private func setMode(isAutomatic: Bool, _ happening: LeaseSimulation.Happening) {
+    world.commit(happening) {
+      if $0.isAutomatic != isAutomatic { $0.generation += 1 }
+      $0.isAutomatic = isAutomatic
+    }
+  }
+
   func tick() {
+    if let stopped = world.stoppedDaemon, stopped != world.registered[view.primary]?.startedAt, view.promotion == nil {
+      world.stoppedDaemon = nil
+      setMode(isAutomatic: true, .reconfiguration)
+    }
     guard let standby = world.machine(view.standby) else { return }
     let isLeaving = world.machine(view.primary)?.daemon?.isShuttingDown == true
     guard view.promotion != nil || isDown(view.primary) || hasPrimaryStalledAlone || isLeaving else { return }

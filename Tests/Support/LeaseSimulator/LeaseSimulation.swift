@@ -20,6 +20,7 @@ package final class LeaseSimulation: SimulatedRun {
     case stalledPromotion = "promotions for a stalled disk"
     case promotionAfterPowerCut = "promotions of a copy that aged in a power cut"
     case losslessFailover = "failovers to a final copy"
+    case fenceLifted = "fences lifted for an orderly stop"
     case cancellation = "cancelled promotions"
     case failover = "failovers"
     case writerStarted = "starts of a writer"

@@ -11,4 +11,5 @@ package enum SeededBug: CaseIterable, Sendable {
   case givesBackWithoutCopy
   case grantNotStored
   case startNotStored
+  case liftsFenceUnanswered
 }

@@ -16,6 +16,10 @@ final class World {
   var lastWriteAt: [UInt64: VirtualTime] = [:]
   /// Whether a daemon ended while it hung or its disk was stalled. The next daemon takes that time for an absence.
   var hasStaleMark = false
+  /// Whether daemons stop in order in this run, instead of being killed.
+  let stopsInOrder: Bool
+  /// See `StandbyGroup.stoppedDaemon`.
+  var stoppedDaemon: Timestamp?
   let bug: SeededBug?
   var random: SimulationRandom
   var trace: Trace
@@ -39,6 +43,7 @@ final class World {
 
   init(seed: UInt64, traceLines: Int, bug: SeededBug?) {
     self.bug = bug
+    stopsInOrder = seed.isMultiple(of: 5)
     random = SimulationRandom(seed: seed)
     trace = Trace(isOn: traceLines > 0, limit: traceLines)
     log = [LeaseTerms(epoch: 1, generation: 1, primary: "n0", standby: "n1", isAutomatic: true)]

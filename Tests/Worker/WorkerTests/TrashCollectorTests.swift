@@ -13,9 +13,13 @@ import VolumeStorage
 
   deinit { try? FileManager.default.removeItem(atPath: root) }
 
-  private func delete(_ id: String, named name: String = "data", at seconds: Int64) async throws {
+  private func delete(_ id: String, named name: String = "data", at seconds: Int64, isExpendable: Bool = false)
+    async throws
+  {
     try FileManager.default.createDirectory(atPath: "\(root)/\(id)/data", withIntermediateDirectories: true)
-    try await trash.add(VolumeCopy(ClusterVolume(id: VolumeID(id), name: name), deletedAt: Timestamp(seconds: seconds)))
+    var copy = VolumeCopy(ClusterVolume(id: VolumeID(id), name: name), deletedAt: Timestamp(seconds: seconds))
+    copy.isExpendable = isExpendable
+    try await trash.add(copy)
   }
 
   /// Simulates a daemon that runs for this long.
@@ -38,15 +42,19 @@ import VolumeStorage
     #expect(trash.ids == ["later"])
   }
 
-  @Test func diskPressureRemovesTheCopiesOfUpdatesBeforeOlderEntries() async throws {
-    try await delete("old", at: 1)
-    try await delete("copy", named: "\(VolumeCopy.updateProject)_data", at: 2)
-    await run(for: .seconds(120)) { self.trash.ids.count > 1 }
-    #expect(trash.ids == ["old"])
+  @Test func diskPressureLeavesAnOnlyCopyAndTheNewestCopyOfAnUpdate() async throws {
+    try await delete("only", at: 1)
+    try await delete("moved", at: 2, isExpendable: true)
+    try await delete("older", named: "\(VolumeCopy.updateProject)_data", at: 3)
+    try await delete("newest", named: "\(VolumeCopy.updateProject)_data", at: 4)
+    await run(for: .seconds(120)) { true }
+    #expect(trash.ids == ["newest", "only"])
   }
 
-  @Test func diskPressureEmptiesTheTrashOldestFirstAndOnlyAsFarAsNeeded() async throws {
-    for (id, seconds) in [("a", 3), ("b", 1), ("c", 4), ("d", 2)] { try await delete(id, at: Int64(seconds)) }
+  @Test func diskPressureRemovesTheOldestFirstAndOnlyAsFarAsNeeded() async throws {
+    for (id, seconds) in [("a", 3), ("b", 1), ("c", 4), ("d", 2)] {
+      try await delete(id, at: Int64(seconds), isExpendable: true)
+    }
     await run(for: TrashPolicy.interval * 2) { true }
     #expect(trash.ids.count == 4, "images go first")
     await run(for: .seconds(60)) { self.trash.ids.count > 2 }

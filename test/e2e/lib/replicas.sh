@@ -28,7 +28,8 @@ replicas_up() {
   done
   rows=$(volume rows .dataId) sums=$(volume sums .dataId)
 }
-add_standby() { api volume update rows --standby --every 1s; }
+# Without a fence, the writer outlasts a daemon that is killed.
+add_standby() { api volume update rows --standby --every 1s --failover manual; }
 
 # Rewrites a file in place with the same size and mtime. Its checksum goes to the other volume.
 write_version() {

@@ -33,12 +33,13 @@ extension WarrenClient {
   /// - Parameter confirmed: pass nil for a dry run, which returns the planned failover. Once the user has confirmed
   ///   that plan, pass it here to start the failover.
   package func startFailover(
-    ofVolume name: String, confirmed: Warren_V1_Failover?, _ options: CallOptions
+    ofVolume name: String, confirmed: Warren_V1_Failover?, machineIsOff: Bool = false, _ options: CallOptions
   ) async throws -> Warren_V1_StartFailoverResponse {
     let request = Warren_V1_StartFailoverRequest.with {
       $0.id = name
       $0.dryRun = confirmed == nil
       if let confirmed { $0.failover = confirmed }
+      $0.machineIsOff = machineIsOff
       $0.requestID = newRequestID()
     }
     return try await call { try await $0.startFailover(request, options: options) }

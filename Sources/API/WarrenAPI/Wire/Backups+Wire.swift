@@ -89,6 +89,7 @@ extension BackupRecord {
     frozenFor = Duration(wire: wire.frozenFor)
     sharesDisk = wire.sharesDisk
     warning = wire.warning
+    exclusion = wire.exclusion
     title = wire.title
     stack = wire.stack
     if wire.hasLastDataAt { lastDataAt = Timestamp(wire: wire.lastDataAt) }
@@ -113,6 +114,7 @@ extension BackupRecord {
       $0.frozenFor = frozenFor.wire
       $0.sharesDisk = sharesDisk
       $0.warning = warning
+      $0.exclusion = exclusion
       $0.title = title
       $0.stack = stack
       if let lastDataAt { $0.lastDataAt = lastDataAt.wire }
@@ -164,6 +166,8 @@ extension BackupPlan {
       item.stack = entry.stack
       item.service = entry.service
       item.group = entry.group
+      item.moment = entry.moment
+      item.isImplicit = entry.implicit
       items.append(item)
     }
   }
@@ -182,6 +186,8 @@ extension BackupPlan {
         $0.stack = item.stack
         $0.service = item.service
         $0.group = item.group
+        $0.moment = item.moment
+        $0.implicit = item.isImplicit
       }
     }
     return message

@@ -117,6 +117,7 @@ extension FailoverRequest {
     self.init(group: wire.groupID, epoch: wire.epoch)
     if wire.hasDataTime { dataTime = Timestamp(wire: wire.dataTime) }
     isLossless = wire.lossless
+    if wire.hasLastSeenAt { lastSeenAt = Timestamp(wire: wire.lastSeenAt) }
     isAutomatic = wire.automatic
     emptyVolumes = wire.emptyVolumes
   }
@@ -127,6 +128,7 @@ extension FailoverRequest {
       $0.epoch = epoch
       if let dataTime { $0.dataTime = dataTime.wire }
       $0.lossless = isLossless
+      if let lastSeenAt { $0.lastSeenAt = lastSeenAt.wire }
       $0.automatic = isAutomatic
       $0.emptyVolumes = emptyVolumes
     }

@@ -137,6 +137,7 @@ extension VolumeCopy {
     if wire.hasOrigin { origin = ClusterVolume.Origin(wire: wire.origin) }
     if wire.hasUsedAt { usedAt = Timestamp(wire: wire.usedAt) }
     if wire.hasDeletedAt { deletedAt = Timestamp(wire: wire.deletedAt) }
+    isExpendable = wire.disposal == .delete
   }
 
   package var wire: Warren_V1_Volume {
@@ -152,6 +153,7 @@ extension VolumeCopy {
       if let origin { $0.origin = origin.wire }
       if let usedAt { $0.usedAt = usedAt.wire }
       if let deletedAt { $0.deletedAt = deletedAt.wire }
+      if isExpendable { $0.disposal = .delete }
     }
   }
 }

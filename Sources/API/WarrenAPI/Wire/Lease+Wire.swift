@@ -4,9 +4,13 @@ package import WarrenProto
 
 extension LeaseRequest {
   package init(wire: Warren_V1_LeaseRequest) {
-    self =
-      wire.taskID.isEmpty
-      ? .lease(group: wire.groupID, epoch: wire.epoch) : .release(task: TaskID(wire.taskID), dataID: wire.dataID)
+    if wire.hasStoppingDaemon {
+      self = .pause(group: wire.groupID, daemon: Timestamp(wire: wire.stoppingDaemon))
+    } else if wire.taskID.isEmpty {
+      self = .lease(group: wire.groupID, epoch: wire.epoch)
+    } else {
+      self = .release(task: TaskID(wire.taskID), dataID: wire.dataID)
+    }
   }
 
   package var wire: Warren_V1_LeaseRequest {
@@ -18,6 +22,10 @@ extension LeaseRequest {
       case .release(let task, let data):
         $0.taskID = task.rawValue
         $0.dataID = data
+      case .pause(let group, let daemon):
+        // Without an epoch, a leader of 0.8.0 grants nothing.
+        $0.groupID = group
+        $0.stoppingDaemon = daemon.wire
       }
     }
   }

@@ -13,6 +13,7 @@ extension Replica {
     age = Duration(wire: wire.age)
     isAgeEstimated = wire.ageEstimated
     if wire.hasWalAge { walAge = Duration(wire: wire.walAge) }
+    if wire.hasSoundAt { soundAt = Timestamp(wire: wire.soundAt) }
   }
 
   package var wire: Warren_V1_Replica {
@@ -27,6 +28,7 @@ extension Replica {
       $0.age = age.wire
       $0.ageEstimated = isAgeEstimated
       if let walAge { $0.walAge = walAge.wire }
+      if let soundAt { $0.soundAt = soundAt.wire }
     }
   }
 }
@@ -45,6 +47,7 @@ extension ReplicaStatus {
     unwritableDataIDs = Set(wire.unwritableDataIds)
     walProblem = wire.walProblem.clipped(toBytes: 400)
     walDetail = wire.walDetail.clipped(toBytes: 700)
+    if wire.hasRoundTrip { roundTrip = Duration(wire: wire.roundTrip) }
   }
 
   package var wire: Warren_V1_ReplicaStatus {
@@ -62,6 +65,7 @@ extension ReplicaStatus {
       $0.unwritableDataIds = unwritableDataIDs.sorted()
       $0.walProblem = walProblem
       $0.walDetail = walDetail
+      if let roundTrip { $0.roundTrip = roundTrip.wire }
     }
   }
 }

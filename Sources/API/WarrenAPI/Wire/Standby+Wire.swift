@@ -20,7 +20,8 @@ extension StandbyPolicy {
     .with {
       if let node { $0.nodeID = node.rawValue }
       $0.interval = interval.wire
-      $0.failover = Warren_V1_FailoverMode(failover)
+      // 0.8.0 refuses the value, but reads its absence as `manual`.
+      if failover != .lossless { $0.failover = Warren_V1_FailoverMode(failover) }
       $0.maxLoss = maxLoss.wire
       $0.maxFreeze = maxFreeze.wire
       if let bandwidth { $0.bandwidth = bandwidth }
@@ -48,6 +49,10 @@ extension StandbyGroup {
     readyGeneration = wire.awaitsWriters ? nil : wire.readyGeneration
     isReadyAtRest = wire.readyAtRest
     fault = PrimaryFault(wire: wire.fault)
+    if wire.hasRoundTrip { roundTrip = Duration(wire: wire.roundTrip) }
+    if wire.hasStoppedDaemon { stoppedDaemon = Timestamp(wire: wire.stoppedDaemon) }
+    hasAwaitedReboot = wire.awaitedReboot
+    if wire.hasTrashedSoundCopy { trashedSoundCopy = Timestamp(wire: wire.trashedSoundCopy) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -71,6 +76,10 @@ extension StandbyGroup {
       $0.readyGeneration = readyGeneration ?? 0
       $0.readyAtRest = isReadyAtRest
       if let fault { $0.fault = fault.wire }
+      if let roundTrip { $0.roundTrip = roundTrip.wire }
+      if let stoppedDaemon { $0.stoppedDaemon = stoppedDaemon.wire }
+      $0.awaitedReboot = hasAwaitedReboot
+      if let trashedSoundCopy { $0.trashedSoundCopy = trashedSoundCopy.wire }
       $0.restore(unknown)
     }
   }
@@ -111,6 +120,7 @@ extension StandbyGroup.Failover {
 extension ClusterVolume.Superseded {
   init(wire: Warren_V1_SupersededData) {
     self.init(volume: wire.volumeName, at: Timestamp(wire: wire.at), dataTime: Timestamp(wire: wire.dataTime))
+    if wire.hasLastSeenAt { lastSeenAt = Timestamp(wire: wire.lastSeenAt) }
   }
 
   var wire: Warren_V1_SupersededData {
@@ -118,6 +128,7 @@ extension ClusterVolume.Superseded {
       $0.volumeName = volume
       $0.at = at.wire
       $0.dataTime = dataTime.wire
+      if let lastSeenAt { $0.lastSeenAt = lastSeenAt.wire }
     }
   }
 }

@@ -306,6 +306,12 @@ package nonisolated struct Warren_V1_BackupRecord: @unchecked Sendable {
     set {_uniqueStorage()._stack = newValue}
   }
 
+  /// why the node skipped the data at the latest attempt
+  package var exclusion: String {
+    get {_storage._exclusion}
+    set {_uniqueStorage()._exclusion = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -647,7 +653,7 @@ package nonisolated struct Warren_V1_BackupStatus: Sendable {
 
     package var stack: String = String()
 
-    /// it is excluded, though a service writes to it and it has not opted out
+    /// it has failed without an attempt: a service writes to it, and no backup can save it
     package var leftOut: Bool = false
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -794,7 +800,7 @@ package nonisolated struct Warren_V1_BackupProgress: @unchecked Sendable {
     set {_uniqueStorage()._change = newValue}
   }
 
-  /// In one result of RunBackup: the data that the chosen stacks write to and that it does not save, each with the reason.
+  /// Only from a manager of 0.8.0: the data that RunBackup does not save. Later ones send a failed result for each.
   package var leftOut: [String] {
     get {_storage._leftOut}
     set {_uniqueStorage()._leftOut = newValue}
@@ -850,6 +856,93 @@ package nonisolated struct Warren_V1_PruneBackupsRequest: Sendable {
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+}
+
+/// What one node backs up to one destination. Also its form, sealed, in the worker's journal.
+package nonisolated struct Warren_V1_BackupPlan: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var destination: Warren_V1_BackupDestination {
+    get {_destination ?? Warren_V1_BackupDestination()}
+    set {_destination = newValue}
+  }
+  /// Returns true if `destination` has been explicitly set.
+  package var hasDestination: Bool {self._destination != nil}
+  /// Clears the value of `destination`. Subsequent reads from it will return its default value.
+  package mutating func clearDestination() {self._destination = nil}
+
+  package var access: Warren_V1_BackupAccess {
+    get {_access ?? Warren_V1_BackupAccess()}
+    set {_access = newValue}
+  }
+  /// Returns true if `access` has been explicitly set.
+  package var hasAccess: Bool {self._access != nil}
+  /// Clears the value of `access`. Subsequent reads from it will return its default value.
+  package mutating func clearAccess() {self._access = nil}
+
+  package var clusterID: String = String()
+
+  /// changes when the cluster is restored
+  package var generation: String = String()
+
+  package var items: [Warren_V1_BackupPlan.Item] = []
+
+  /// no file is taken for unchanged
+  package var rereadsAll: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Item: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var volume: Warren_V1_Volume {
+      get {_volume ?? Warren_V1_Volume()}
+      set {_volume = newValue}
+    }
+    /// Returns true if `volume` has been explicitly set.
+    package var hasVolume: Bool {self._volume != nil}
+    /// Clears the value of `volume`. Subsequent reads from it will return its default value.
+    package mutating func clearVolume() {self._volume = nil}
+
+    package var policy: Warren_V1_BackupPolicy {
+      get {_policy ?? Warren_V1_BackupPolicy()}
+      set {_policy = newValue}
+    }
+    /// Returns true if `policy` has been explicitly set.
+    package var hasPolicy: Bool {self._policy != nil}
+    /// Clears the value of `policy`. Subsequent reads from it will return its default value.
+    package mutating func clearPolicy() {self._policy = nil}
+
+    package var stack: String = String()
+
+    /// in which the command runs; empty = any writer
+    package var service: String = String()
+
+    /// the items of a group are copied at one moment
+    package var group: String = String()
+
+    /// the groups of a moment are copied together if that fits; empty = only this group
+    package var moment: String = String()
+
+    /// a path or a mounted volume without a backup setting
+    package var implicit: Bool = false
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _volume: Warren_V1_Volume? = nil
+    fileprivate var _policy: Warren_V1_BackupPolicy? = nil
+  }
+
+  package init() {}
+
+  fileprivate var _destination: Warren_V1_BackupDestination? = nil
+  fileprivate var _access: Warren_V1_BackupAccess? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -1099,7 +1192,7 @@ nonisolated extension Warren_V1_BackupCredentials: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}meta\0\u{3}destination_id\0\u{1}subject\0\u{3}attempted_at\0\u{1}running\0\u{1}error\0\u{1}incomplete\0\u{1}failures\0\u{3}succeeded_at\0\u{3}snapshot_id\0\u{3}size_bytes\0\u{3}frozen_for\0\u{3}shares_disk\0\u{1}progress\0\u{1}damage\0\u{3}last_data_at\0\u{1}warning\0\u{1}title\0\u{1}stack\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}meta\0\u{3}destination_id\0\u{1}subject\0\u{3}attempted_at\0\u{1}running\0\u{1}error\0\u{1}incomplete\0\u{1}failures\0\u{3}succeeded_at\0\u{3}snapshot_id\0\u{3}size_bytes\0\u{3}frozen_for\0\u{3}shares_disk\0\u{1}progress\0\u{1}damage\0\u{3}last_data_at\0\u{1}warning\0\u{1}title\0\u{1}stack\0\u{1}exclusion\0")
 
   fileprivate class _StorageClass {
     var _meta: Warren_V1_Meta? = nil
@@ -1121,6 +1214,7 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
     var _warning: String = String()
     var _title: String = String()
     var _stack: String = String()
+    var _exclusion: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1150,6 +1244,7 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
       _warning = source._warning
       _title = source._title
       _stack = source._stack
+      _exclusion = source._exclusion
     }
   }
 
@@ -1187,6 +1282,7 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
         case 17: try { try decoder.decodeSingularStringField(value: &_storage._warning) }()
         case 18: try { try decoder.decodeSingularStringField(value: &_storage._title) }()
         case 19: try { try decoder.decodeSingularStringField(value: &_storage._stack) }()
+        case 20: try { try decoder.decodeSingularStringField(value: &_storage._exclusion) }()
         default: break
         }
       }
@@ -1256,6 +1352,9 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
       if !_storage._stack.isEmpty {
         try visitor.visitSingularStringField(value: _storage._stack, fieldNumber: 19)
       }
+      if !_storage._exclusion.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._exclusion, fieldNumber: 20)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1284,6 +1383,7 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
         if _storage._warning != rhs_storage._warning {return false}
         if _storage._title != rhs_storage._title {return false}
         if _storage._stack != rhs_storage._stack {return false}
+        if _storage._exclusion != rhs_storage._exclusion {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2205,6 +2305,129 @@ nonisolated extension Warren_V1_PruneBackupsRequest: SwiftProtobuf.Message, Swif
   package static func ==(lhs: Warren_V1_PruneBackupsRequest, rhs: Warren_V1_PruneBackupsRequest) -> Bool {
     if lhs.destination != rhs.destination {return false}
     if lhs.dryRun != rhs.dryRun {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupPlan: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupPlan"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}access\0\u{3}cluster_id\0\u{1}generation\0\u{1}items\0\u{3}rereads_all\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._destination) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._access) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.clusterID) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.generation) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.items) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.rereadsAll) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._destination {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._access {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.clusterID.isEmpty {
+      try visitor.visitSingularStringField(value: self.clusterID, fieldNumber: 3)
+    }
+    if !self.generation.isEmpty {
+      try visitor.visitSingularStringField(value: self.generation, fieldNumber: 4)
+    }
+    if !self.items.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.items, fieldNumber: 5)
+    }
+    if self.rereadsAll != false {
+      try visitor.visitSingularBoolField(value: self.rereadsAll, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupPlan, rhs: Warren_V1_BackupPlan) -> Bool {
+    if lhs._destination != rhs._destination {return false}
+    if lhs._access != rhs._access {return false}
+    if lhs.clusterID != rhs.clusterID {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs.items != rhs.items {return false}
+    if lhs.rereadsAll != rhs.rereadsAll {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupPlan.Item: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Warren_V1_BackupPlan.protoMessageName + ".Item"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{1}policy\0\u{1}stack\0\u{1}service\0\u{1}group\0\u{1}moment\0\u{1}implicit\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._volume) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._policy) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.service) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.group) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.moment) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.implicit) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._volume {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._policy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 3)
+    }
+    if !self.service.isEmpty {
+      try visitor.visitSingularStringField(value: self.service, fieldNumber: 4)
+    }
+    if !self.group.isEmpty {
+      try visitor.visitSingularStringField(value: self.group, fieldNumber: 5)
+    }
+    if !self.moment.isEmpty {
+      try visitor.visitSingularStringField(value: self.moment, fieldNumber: 6)
+    }
+    if self.implicit != false {
+      try visitor.visitSingularBoolField(value: self.implicit, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupPlan.Item, rhs: Warren_V1_BackupPlan.Item) -> Bool {
+    if lhs._volume != rhs._volume {return false}
+    if lhs._policy != rhs._policy {return false}
+    if lhs.stack != rhs.stack {return false}
+    if lhs.service != rhs.service {return false}
+    if lhs.group != rhs.group {return false}
+    if lhs.moment != rhs.moment {return false}
+    if lhs.implicit != rhs.implicit {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -480,11 +480,22 @@ package nonisolated struct Warren_V1_Failover: Sendable {
   /// the primary made the copy after its last write, as it shut down
   package var lossless: Bool = false
 
+  /// the last sign of life of a primary that is down
+  package var lastSeenAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_lastSeenAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_lastSeenAt = newValue}
+  }
+  /// Returns true if `lastSeenAt` has been explicitly set.
+  package var hasLastSeenAt: Bool {self._lastSeenAt != nil}
+  /// Clears the value of `lastSeenAt`. Subsequent reads from it will return its default value.
+  package mutating func clearLastSeenAt() {self._lastSeenAt = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _dataTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _lastSeenAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_Undelete: Sendable {
@@ -751,6 +762,9 @@ package nonisolated struct Warren_V1_StartFailoverRequest: Sendable {
 
   package var requestID: String = String()
 
+  /// needed if the volume's node is down, and has no fence
+  package var machineIsOff: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -758,62 +772,84 @@ package nonisolated struct Warren_V1_StartFailoverRequest: Sendable {
   fileprivate var _failover: Warren_V1_Failover? = nil
 }
 
-package nonisolated struct Warren_V1_StartFailoverResponse: Sendable {
+package nonisolated struct Warren_V1_StartFailoverResponse: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// of a dry run: only if one is under way
   package var operation: Warren_V1_Operation {
-    get {_operation ?? Warren_V1_Operation()}
-    set {_operation = newValue}
+    get {_storage._operation ?? Warren_V1_Operation()}
+    set {_uniqueStorage()._operation = newValue}
   }
   /// Returns true if `operation` has been explicitly set.
-  package var hasOperation: Bool {self._operation != nil}
+  package var hasOperation: Bool {_storage._operation != nil}
   /// Clears the value of `operation`. Subsequent reads from it will return its default value.
-  package mutating func clearOperation() {self._operation = nil}
+  package mutating func clearOperation() {_uniqueStorage()._operation = nil}
 
   package var failover: Warren_V1_Failover {
-    get {_failover ?? Warren_V1_Failover()}
-    set {_failover = newValue}
+    get {_storage._failover ?? Warren_V1_Failover()}
+    set {_uniqueStorage()._failover = newValue}
   }
   /// Returns true if `failover` has been explicitly set.
-  package var hasFailover: Bool {self._failover != nil}
+  package var hasFailover: Bool {_storage._failover != nil}
   /// Clears the value of `failover`. Subsequent reads from it will return its default value.
-  package mutating func clearFailover() {self._failover = nil}
+  package mutating func clearFailover() {_uniqueStorage()._failover = nil}
 
   /// all that fail over together
-  package var volumes: [String] = []
+  package var volumes: [String] {
+    get {_storage._volumes}
+    set {_uniqueStorage()._volumes = newValue}
+  }
 
-  package var fromNodeID: String = String()
+  package var fromNodeID: String {
+    get {_storage._fromNodeID}
+    set {_uniqueStorage()._fromNodeID = newValue}
+  }
 
-  package var toNodeID: String = String()
+  package var toNodeID: String {
+    get {_storage._toNodeID}
+    set {_uniqueStorage()._toNodeID = newValue}
+  }
 
   /// of the standby; absent for a switchover
   package var age: SwiftProtobuf.Google_Protobuf_Duration {
-    get {_age ?? SwiftProtobuf.Google_Protobuf_Duration()}
-    set {_age = newValue}
+    get {_storage._age ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._age = newValue}
   }
   /// Returns true if `age` has been explicitly set.
-  package var hasAge: Bool {self._age != nil}
+  package var hasAge: Bool {_storage._age != nil}
   /// Clears the value of `age`. Subsequent reads from it will return its default value.
-  package mutating func clearAge() {self._age = nil}
+  package mutating func clearAge() {_uniqueStorage()._age = nil}
 
   /// the old writer stops by itself if its node is only cut off
-  package var fenced: Bool = false
+  package var fenced: Bool {
+    get {_storage._fenced}
+    set {_uniqueStorage()._fenced = newValue}
+  }
 
   /// why a node that is up cannot serve the data
-  package var primaryFault: String = String()
+  package var primaryFault: String {
+    get {_storage._primaryFault}
+    set {_uniqueStorage()._primaryFault = newValue}
+  }
 
-  package var warnings: [String] = []
+  package var warnings: [String] {
+    get {_storage._warnings}
+    set {_uniqueStorage()._warnings = newValue}
+  }
+
+  /// of a dry run: why it starts only with machine_is_off
+  package var refusalUnlessOff: String {
+    get {_storage._refusalUnlessOff}
+    set {_uniqueStorage()._refusalUnlessOff = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _operation: Warren_V1_Operation? = nil
-  fileprivate var _failover: Warren_V1_Failover? = nil
-  fileprivate var _age: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_StartRestoreRequest: Sendable {
@@ -1357,7 +1393,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Failover"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}data_time\0\u{1}automatic\0\u{3}empty_volumes\0\u{1}lossless\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}data_time\0\u{1}automatic\0\u{3}empty_volumes\0\u{1}lossless\0\u{3}last_seen_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1371,6 +1407,7 @@ nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._
       case 4: try { try decoder.decodeSingularBoolField(value: &self.automatic) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.emptyVolumes) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.lossless) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._lastSeenAt) }()
       default: break
       }
     }
@@ -1399,6 +1436,9 @@ nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._
     if self.lossless != false {
       try visitor.visitSingularBoolField(value: self.lossless, fieldNumber: 6)
     }
+    try { if let v = self._lastSeenAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1409,6 +1449,7 @@ nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.automatic != rhs.automatic {return false}
     if lhs.emptyVolumes != rhs.emptyVolumes {return false}
     if lhs.lossless != rhs.lossless {return false}
+    if lhs._lastSeenAt != rhs._lastSeenAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1832,7 +1873,7 @@ nonisolated extension Warren_V1_StartVolumeMoveResponse: SwiftProtobuf.Message, 
 
 nonisolated extension Warren_V1_StartFailoverRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StartFailoverRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}dry_run\0\u{1}failover\0\u{3}request_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}dry_run\0\u{1}failover\0\u{3}request_id\0\u{3}machine_is_off\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1844,6 +1885,7 @@ nonisolated extension Warren_V1_StartFailoverRequest: SwiftProtobuf.Message, Swi
       case 2: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._failover) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.machineIsOff) }()
       default: break
       }
     }
@@ -1866,6 +1908,9 @@ nonisolated extension Warren_V1_StartFailoverRequest: SwiftProtobuf.Message, Swi
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 4)
     }
+    if self.machineIsOff != false {
+      try visitor.visitSingularBoolField(value: self.machineIsOff, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1874,6 +1919,7 @@ nonisolated extension Warren_V1_StartFailoverRequest: SwiftProtobuf.Message, Swi
     if lhs.dryRun != rhs.dryRun {return false}
     if lhs._failover != rhs._failover {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs.machineIsOff != rhs.machineIsOff {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1881,73 +1927,132 @@ nonisolated extension Warren_V1_StartFailoverRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_StartFailoverResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StartFailoverResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operation\0\u{1}failover\0\u{1}volumes\0\u{3}from_node_id\0\u{3}to_node_id\0\u{1}age\0\u{1}fenced\0\u{3}primary_fault\0\u{1}warnings\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operation\0\u{1}failover\0\u{1}volumes\0\u{3}from_node_id\0\u{3}to_node_id\0\u{1}age\0\u{1}fenced\0\u{3}primary_fault\0\u{1}warnings\0\u{3}refusal_unless_off\0")
+
+  fileprivate class _StorageClass {
+    var _operation: Warren_V1_Operation? = nil
+    var _failover: Warren_V1_Failover? = nil
+    var _volumes: [String] = []
+    var _fromNodeID: String = String()
+    var _toNodeID: String = String()
+    var _age: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _fenced: Bool = false
+    var _primaryFault: String = String()
+    var _warnings: [String] = []
+    var _refusalUnlessOff: String = String()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _operation = source._operation
+      _failover = source._failover
+      _volumes = source._volumes
+      _fromNodeID = source._fromNodeID
+      _toNodeID = source._toNodeID
+      _age = source._age
+      _fenced = source._fenced
+      _primaryFault = source._primaryFault
+      _warnings = source._warnings
+      _refusalUnlessOff = source._refusalUnlessOff
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._operation) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._failover) }()
-      case 3: try { try decoder.decodeRepeatedStringField(value: &self.volumes) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.fromNodeID) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.toNodeID) }()
-      case 6: try { try decoder.decodeSingularMessageField(value: &self._age) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.fenced) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.primaryFault) }()
-      case 9: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._operation) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._failover) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._volumes) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._fromNodeID) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._toNodeID) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._age) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._fenced) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._primaryFault) }()
+        case 9: try { try decoder.decodeRepeatedStringField(value: &_storage._warnings) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._refusalUnlessOff) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._operation {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    try { if let v = self._failover {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if !self.volumes.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.volumes, fieldNumber: 3)
-    }
-    if !self.fromNodeID.isEmpty {
-      try visitor.visitSingularStringField(value: self.fromNodeID, fieldNumber: 4)
-    }
-    if !self.toNodeID.isEmpty {
-      try visitor.visitSingularStringField(value: self.toNodeID, fieldNumber: 5)
-    }
-    try { if let v = self._age {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    } }()
-    if self.fenced != false {
-      try visitor.visitSingularBoolField(value: self.fenced, fieldNumber: 7)
-    }
-    if !self.primaryFault.isEmpty {
-      try visitor.visitSingularStringField(value: self.primaryFault, fieldNumber: 8)
-    }
-    if !self.warnings.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 9)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._operation {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._failover {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._volumes.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._volumes, fieldNumber: 3)
+      }
+      if !_storage._fromNodeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._fromNodeID, fieldNumber: 4)
+      }
+      if !_storage._toNodeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._toNodeID, fieldNumber: 5)
+      }
+      try { if let v = _storage._age {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if _storage._fenced != false {
+        try visitor.visitSingularBoolField(value: _storage._fenced, fieldNumber: 7)
+      }
+      if !_storage._primaryFault.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._primaryFault, fieldNumber: 8)
+      }
+      if !_storage._warnings.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._warnings, fieldNumber: 9)
+      }
+      if !_storage._refusalUnlessOff.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._refusalUnlessOff, fieldNumber: 10)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StartFailoverResponse, rhs: Warren_V1_StartFailoverResponse) -> Bool {
-    if lhs._operation != rhs._operation {return false}
-    if lhs._failover != rhs._failover {return false}
-    if lhs.volumes != rhs.volumes {return false}
-    if lhs.fromNodeID != rhs.fromNodeID {return false}
-    if lhs.toNodeID != rhs.toNodeID {return false}
-    if lhs._age != rhs._age {return false}
-    if lhs.fenced != rhs.fenced {return false}
-    if lhs.primaryFault != rhs.primaryFault {return false}
-    if lhs.warnings != rhs.warnings {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._operation != rhs_storage._operation {return false}
+        if _storage._failover != rhs_storage._failover {return false}
+        if _storage._volumes != rhs_storage._volumes {return false}
+        if _storage._fromNodeID != rhs_storage._fromNodeID {return false}
+        if _storage._toNodeID != rhs_storage._toNodeID {return false}
+        if _storage._age != rhs_storage._age {return false}
+        if _storage._fenced != rhs_storage._fenced {return false}
+        if _storage._primaryFault != rhs_storage._primaryFault {return false}
+        if _storage._warnings != rhs_storage._warnings {return false}
+        if _storage._refusalUnlessOff != rhs_storage._refusalUnlessOff {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -287,6 +287,9 @@ package nonisolated enum Warren_V1_FailoverMode: SwiftProtobuf.Enum, Swift.CaseI
   case unspecified // = 0
   case manual // = 1
   case auto // = 2
+
+  /// by itself only if that loses nothing
+  case lossless // = 3
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -298,6 +301,7 @@ package nonisolated enum Warren_V1_FailoverMode: SwiftProtobuf.Enum, Swift.CaseI
     case 0: self = .unspecified
     case 1: self = .manual
     case 2: self = .auto
+    case 3: self = .lossless
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -307,6 +311,7 @@ package nonisolated enum Warren_V1_FailoverMode: SwiftProtobuf.Enum, Swift.CaseI
     case .unspecified: return 0
     case .manual: return 1
     case .auto: return 2
+    case .lossless: return 3
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -316,6 +321,7 @@ package nonisolated enum Warren_V1_FailoverMode: SwiftProtobuf.Enum, Swift.CaseI
     .unspecified,
     .manual,
     .auto,
+    .lossless,
   ]
 
 }
@@ -1659,7 +1665,7 @@ package nonisolated struct Warren_V1_StandbyPolicy: Sendable {
   /// Clears the value of `interval`. Subsequent reads from it will return its default value.
   package mutating func clearInterval() {self._interval = nil}
 
-  /// default manual
+  /// default lossless, which is stored as unspecified
   package var failover: Warren_V1_FailoverMode = .unspecified
 
   /// an older standby is not promoted unattended; default 15m
@@ -1782,7 +1788,7 @@ nonisolated extension Warren_V1_RestartCondition: SwiftProtobuf._ProtoNameProvid
 }
 
 nonisolated extension Warren_V1_FailoverMode: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILOVER_MODE_UNSPECIFIED\0\u{1}FAILOVER_MODE_MANUAL\0\u{1}FAILOVER_MODE_AUTO\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILOVER_MODE_UNSPECIFIED\0\u{1}FAILOVER_MODE_MANUAL\0\u{1}FAILOVER_MODE_AUTO\0\u{1}FAILOVER_MODE_LOSSLESS\0")
 }
 
 nonisolated extension Warren_V1_BackupMethod: SwiftProtobuf._ProtoNameProviding {

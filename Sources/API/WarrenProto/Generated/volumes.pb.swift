@@ -630,6 +630,42 @@ package nonisolated struct Warren_V1_StandbyGroup: @unchecked Sendable {
     set {_uniqueStorage()._readyAtRest = newValue}
   }
 
+  /// between its two nodes, when the standby was placed
+  package var roundTrip: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._roundTrip ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._roundTrip = newValue}
+  }
+  /// Returns true if `roundTrip` has been explicitly set.
+  package var hasRoundTrip: Bool {_storage._roundTrip != nil}
+  /// Clears the value of `roundTrip`. Subsequent reads from it will return its default value.
+  package mutating func clearRoundTrip() {_uniqueStorage()._roundTrip = nil}
+
+  /// the start of the primary's daemon, if that has stopped in order
+  package var stoppedDaemon: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._stoppedDaemon ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._stoppedDaemon = newValue}
+  }
+  /// Returns true if `stoppedDaemon` has been explicitly set.
+  package var hasStoppedDaemon: Bool {_storage._stoppedDaemon != nil}
+  /// Clears the value of `stoppedDaemon`. Subsequent reads from it will return its default value.
+  package mutating func clearStoppedDaemon() {_uniqueStorage()._stoppedDaemon = nil}
+
+  /// the primary went down in an announced reboot
+  package var awaitedReboot: Bool {
+    get {_storage._awaitedReboot}
+    set {_uniqueStorage()._awaitedReboot = newValue}
+  }
+
+  /// the time of the sound copy that a failover moved to the trash
+  package var trashedSoundCopy: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._trashedSoundCopy ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._trashedSoundCopy = newValue}
+  }
+  /// Returns true if `trashedSoundCopy` has been explicitly set.
+  package var hasTrashedSoundCopy: Bool {_storage._trashedSoundCopy != nil}
+  /// Clears the value of `trashedSoundCopy`. Subsequent reads from it will return its default value.
+  package mutating func clearTrashedSoundCopy() {_uniqueStorage()._trashedSoundCopy = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -838,12 +874,23 @@ package nonisolated struct Warren_V1_SupersededData: Sendable {
   /// Clears the value of `dataTime`. Subsequent reads from it will return its default value.
   package mutating func clearDataTime() {self._dataTime = nil}
 
+  /// the last sign of life of its node, if that was down
+  package var lastSeenAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_lastSeenAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_lastSeenAt = newValue}
+  }
+  /// Returns true if `lastSeenAt` has been explicitly set.
+  package var hasLastSeenAt: Bool {self._lastSeenAt != nil}
+  /// Clears the value of `lastSeenAt`. Subsequent reads from it will return its default value.
+  package mutating func clearLastSeenAt() {self._lastSeenAt = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _at: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
   fileprivate var _dataTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _lastSeenAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_StandbyStatus: @unchecked Sendable {
@@ -944,6 +991,18 @@ package nonisolated struct Warren_V1_StandbyStatus: @unchecked Sendable {
   package var walProblem: String {
     get {_storage._walProblem}
     set {_uniqueStorage()._walProblem = newValue}
+  }
+
+  /// the writers stop by themselves if their node is only cut off
+  package var fenced: Bool {
+    get {_storage._fenced}
+    set {_uniqueStorage()._fenced = newValue}
+  }
+
+  /// why the default failover is manual here
+  package var manualReason: String {
+    get {_storage._manualReason}
+    set {_uniqueStorage()._manualReason = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2429,7 +2488,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StandbyGroup"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}members\0\u{1}policy\0\u{3}primary_node_id\0\u{3}standby_node_id\0\u{1}epoch\0\u{1}generation\0\u{3}sealed_key\0\u{3}promotion_id\0\u{3}last_failover\0\u{3}move_id\0\u{3}former_standby_node_id\0\u{3}former_members\0\u{3}awaits_writers\0\u{3}ready_generation\0\u{1}fault\0\u{3}ready_at_rest\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}members\0\u{1}policy\0\u{3}primary_node_id\0\u{3}standby_node_id\0\u{1}epoch\0\u{1}generation\0\u{3}sealed_key\0\u{3}promotion_id\0\u{3}last_failover\0\u{3}move_id\0\u{3}former_standby_node_id\0\u{3}former_members\0\u{3}awaits_writers\0\u{3}ready_generation\0\u{1}fault\0\u{3}ready_at_rest\0\u{3}round_trip\0\u{3}stopped_daemon\0\u{3}awaited_reboot\0\u{3}trashed_sound_copy\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2450,6 +2509,10 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
     var _readyGeneration: UInt64 = 0
     var _fault: Warren_V1_PrimaryFault? = nil
     var _readyAtRest: Bool = false
+    var _roundTrip: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _stoppedDaemon: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _awaitedReboot: Bool = false
+    var _trashedSoundCopy: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2478,6 +2541,10 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
       _readyGeneration = source._readyGeneration
       _fault = source._fault
       _readyAtRest = source._readyAtRest
+      _roundTrip = source._roundTrip
+      _stoppedDaemon = source._stoppedDaemon
+      _awaitedReboot = source._awaitedReboot
+      _trashedSoundCopy = source._trashedSoundCopy
     }
   }
 
@@ -2514,6 +2581,10 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
         case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._readyGeneration) }()
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._fault) }()
         case 18: try { try decoder.decodeSingularBoolField(value: &_storage._readyAtRest) }()
+        case 19: try { try decoder.decodeSingularMessageField(value: &_storage._roundTrip) }()
+        case 20: try { try decoder.decodeSingularMessageField(value: &_storage._stoppedDaemon) }()
+        case 21: try { try decoder.decodeSingularBoolField(value: &_storage._awaitedReboot) }()
+        case 22: try { try decoder.decodeSingularMessageField(value: &_storage._trashedSoundCopy) }()
         default: break
         }
       }
@@ -2580,6 +2651,18 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
       if _storage._readyAtRest != false {
         try visitor.visitSingularBoolField(value: _storage._readyAtRest, fieldNumber: 18)
       }
+      try { if let v = _storage._roundTrip {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
+      } }()
+      try { if let v = _storage._stoppedDaemon {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+      } }()
+      if _storage._awaitedReboot != false {
+        try visitor.visitSingularBoolField(value: _storage._awaitedReboot, fieldNumber: 21)
+      }
+      try { if let v = _storage._trashedSoundCopy {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2607,6 +2690,10 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
         if _storage._readyGeneration != rhs_storage._readyGeneration {return false}
         if _storage._fault != rhs_storage._fault {return false}
         if _storage._readyAtRest != rhs_storage._readyAtRest {return false}
+        if _storage._roundTrip != rhs_storage._roundTrip {return false}
+        if _storage._stoppedDaemon != rhs_storage._stoppedDaemon {return false}
+        if _storage._awaitedReboot != rhs_storage._awaitedReboot {return false}
+        if _storage._trashedSoundCopy != rhs_storage._trashedSoundCopy {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2828,7 +2915,7 @@ nonisolated extension Warren_V1_FailoverRecord: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_SupersededData: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SupersededData"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}volume_name\0\u{1}at\0\u{3}data_time\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}volume_name\0\u{1}at\0\u{3}data_time\0\u{3}last_seen_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2839,6 +2926,7 @@ nonisolated extension Warren_V1_SupersededData: SwiftProtobuf.Message, SwiftProt
       case 1: try { try decoder.decodeSingularStringField(value: &self.volumeName) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._at) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._dataTime) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._lastSeenAt) }()
       default: break
       }
     }
@@ -2858,6 +2946,9 @@ nonisolated extension Warren_V1_SupersededData: SwiftProtobuf.Message, SwiftProt
     try { if let v = self._dataTime {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
+    try { if let v = self._lastSeenAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2865,6 +2956,7 @@ nonisolated extension Warren_V1_SupersededData: SwiftProtobuf.Message, SwiftProt
     if lhs.volumeName != rhs.volumeName {return false}
     if lhs._at != rhs._at {return false}
     if lhs._dataTime != rhs._dataTime {return false}
+    if lhs._lastSeenAt != rhs._lastSeenAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2872,7 +2964,7 @@ nonisolated extension Warren_V1_SupersededData: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StandbyStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}state\0\u{1}age\0\u{1}reason\0\u{1}policy\0\u{1}volumes\0\u{3}failover_obstacle\0\u{3}auto_ready\0\u{3}last_failover\0\u{1}verification\0\u{3}size_bytes\0\u{3}wal_lag\0\u{3}wal_problem\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}state\0\u{1}age\0\u{1}reason\0\u{1}policy\0\u{1}volumes\0\u{3}failover_obstacle\0\u{3}auto_ready\0\u{3}last_failover\0\u{1}verification\0\u{3}size_bytes\0\u{3}wal_lag\0\u{3}wal_problem\0\u{1}fenced\0\u{3}manual_reason\0")
 
   fileprivate class _StorageClass {
     var _nodeID: String = String()
@@ -2888,6 +2980,8 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
     var _sizeBytes: Int64 = 0
     var _walLag: SwiftProtobuf.Google_Protobuf_Duration? = nil
     var _walProblem: String = String()
+    var _fenced: Bool = false
+    var _manualReason: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2911,6 +3005,8 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
       _sizeBytes = source._sizeBytes
       _walLag = source._walLag
       _walProblem = source._walProblem
+      _fenced = source._fenced
+      _manualReason = source._manualReason
     }
   }
 
@@ -2942,6 +3038,8 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
         case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._sizeBytes) }()
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._walLag) }()
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._walProblem) }()
+        case 14: try { try decoder.decodeSingularBoolField(value: &_storage._fenced) }()
+        case 15: try { try decoder.decodeSingularStringField(value: &_storage._manualReason) }()
         default: break
         }
       }
@@ -2993,6 +3091,12 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
       if !_storage._walProblem.isEmpty {
         try visitor.visitSingularStringField(value: _storage._walProblem, fieldNumber: 13)
       }
+      if _storage._fenced != false {
+        try visitor.visitSingularBoolField(value: _storage._fenced, fieldNumber: 14)
+      }
+      if !_storage._manualReason.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._manualReason, fieldNumber: 15)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3015,6 +3119,8 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
         if _storage._sizeBytes != rhs_storage._sizeBytes {return false}
         if _storage._walLag != rhs_storage._walLag {return false}
         if _storage._walProblem != rhs_storage._walProblem {return false}
+        if _storage._fenced != rhs_storage._fenced {return false}
+        if _storage._manualReason != rhs_storage._manualReason {return false}
         return true
       }
       if !storagesAreEqual {return false}

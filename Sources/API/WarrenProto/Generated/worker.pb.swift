@@ -301,11 +301,22 @@ package nonisolated struct Warren_V1_LeaseRequest: Sendable {
   /// a last copy is about to come
   package var shuttingDown: Bool = false
 
+  /// Only to the leader, with group_id: the daemon with this start is stopping, and asks to lift the fence.
+  package var stoppingDaemon: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_stoppingDaemon ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_stoppingDaemon = newValue}
+  }
+  /// Returns true if `stoppingDaemon` has been explicitly set.
+  package var hasStoppingDaemon: Bool {self._stoppingDaemon != nil}
+  /// Clears the value of `stoppingDaemon`. Subsequent reads from it will return its default value.
+  package mutating func clearStoppingDaemon() {self._stoppingDaemon = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _startedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _stoppingDaemon: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_LeaseAnswer: Sendable {
@@ -533,87 +544,6 @@ package nonisolated struct Warren_V1_AssignmentPart: Sendable {
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
-}
-
-/// What one node backs up to one destination. Also its form, sealed, in the worker's journal.
-package nonisolated struct Warren_V1_BackupPlan: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  package var destination: Warren_V1_BackupDestination {
-    get {_destination ?? Warren_V1_BackupDestination()}
-    set {_destination = newValue}
-  }
-  /// Returns true if `destination` has been explicitly set.
-  package var hasDestination: Bool {self._destination != nil}
-  /// Clears the value of `destination`. Subsequent reads from it will return its default value.
-  package mutating func clearDestination() {self._destination = nil}
-
-  package var access: Warren_V1_BackupAccess {
-    get {_access ?? Warren_V1_BackupAccess()}
-    set {_access = newValue}
-  }
-  /// Returns true if `access` has been explicitly set.
-  package var hasAccess: Bool {self._access != nil}
-  /// Clears the value of `access`. Subsequent reads from it will return its default value.
-  package mutating func clearAccess() {self._access = nil}
-
-  package var clusterID: String = String()
-
-  /// changes when the cluster is restored
-  package var generation: String = String()
-
-  package var items: [Warren_V1_BackupPlan.Item] = []
-
-  /// no file is taken for unchanged
-  package var rereadsAll: Bool = false
-
-  package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  package nonisolated struct Item: Sendable {
-    // SwiftProtobuf.Message conformance is added in an extension below. See the
-    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-    // methods supported on all messages.
-
-    package var volume: Warren_V1_Volume {
-      get {_volume ?? Warren_V1_Volume()}
-      set {_volume = newValue}
-    }
-    /// Returns true if `volume` has been explicitly set.
-    package var hasVolume: Bool {self._volume != nil}
-    /// Clears the value of `volume`. Subsequent reads from it will return its default value.
-    package mutating func clearVolume() {self._volume = nil}
-
-    package var policy: Warren_V1_BackupPolicy {
-      get {_policy ?? Warren_V1_BackupPolicy()}
-      set {_policy = newValue}
-    }
-    /// Returns true if `policy` has been explicitly set.
-    package var hasPolicy: Bool {self._policy != nil}
-    /// Clears the value of `policy`. Subsequent reads from it will return its default value.
-    package mutating func clearPolicy() {self._policy = nil}
-
-    package var stack: String = String()
-
-    /// in which the command runs; empty = any writer
-    package var service: String = String()
-
-    /// the items of a group are copied at one moment
-    package var group: String = String()
-
-    package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-    package init() {}
-
-    fileprivate var _volume: Warren_V1_Volume? = nil
-    fileprivate var _policy: Warren_V1_BackupPolicy? = nil
-  }
-
-  package init() {}
-
-  fileprivate var _destination: Warren_V1_BackupDestination? = nil
-  fileprivate var _access: Warren_V1_BackupAccess? = nil
 }
 
 /// What the two nodes of a standby group need, also without managers.
@@ -2075,6 +2005,16 @@ package nonisolated struct Warren_V1_Replica: Sendable {
   /// Clears the value of `walAge`. Subsequent reads from it will return its default value.
   package mutating func clearWalAge() {self._walAge = nil}
 
+  /// of the earlier copy that is kept because a writer fails
+  package var soundAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_soundAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_soundAt = newValue}
+  }
+  /// Returns true if `soundAt` has been explicitly set.
+  package var hasSoundAt: Bool {self._soundAt != nil}
+  /// Clears the value of `soundAt`. Subsequent reads from it will return its default value.
+  package mutating func clearSoundAt() {self._soundAt = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2082,6 +2022,7 @@ package nonisolated struct Warren_V1_Replica: Sendable {
   fileprivate var _confirmedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
   fileprivate var _age: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _walAge: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _soundAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_ReplicaStatus: @unchecked Sendable {
@@ -2159,6 +2100,16 @@ package nonisolated struct Warren_V1_ReplicaStatus: @unchecked Sendable {
     get {_storage._walDetail}
     set {_uniqueStorage()._walDetail = newValue}
   }
+
+  /// from the primary: the shortest to the standby's node
+  package var roundTrip: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._roundTrip ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._roundTrip = newValue}
+  }
+  /// Returns true if `roundTrip` has been explicitly set.
+  package var hasRoundTrip: Bool {_storage._roundTrip != nil}
+  /// Clears the value of `roundTrip`. Subsequent reads from it will return its default value.
+  package mutating func clearRoundTrip() {_uniqueStorage()._roundTrip = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3111,7 +3062,7 @@ nonisolated extension Warren_V1_LeaseRequests: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LeaseRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}task_id\0\u{3}data_id\0\u{3}started_at\0\u{3}returned_generation\0\u{3}shutting_down\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}task_id\0\u{3}data_id\0\u{3}started_at\0\u{3}returned_generation\0\u{3}shutting_down\0\u{3}stopping_daemon\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3126,6 +3077,7 @@ nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtob
       case 5: try { try decoder.decodeSingularMessageField(value: &self._startedAt) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.returnedGeneration) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.shuttingDown) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._stoppingDaemon) }()
       default: break
       }
     }
@@ -3157,6 +3109,9 @@ nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtob
     if self.shuttingDown != false {
       try visitor.visitSingularBoolField(value: self.shuttingDown, fieldNumber: 7)
     }
+    try { if let v = self._stoppingDaemon {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3168,6 +3123,7 @@ nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtob
     if lhs._startedAt != rhs._startedAt {return false}
     if lhs.returnedGeneration != rhs.returnedGeneration {return false}
     if lhs.shuttingDown != rhs.shuttingDown {return false}
+    if lhs._stoppingDaemon != rhs._stoppingDaemon {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3563,119 +3519,6 @@ nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProt
     if lhs.removedBackups != rhs.removedBackups {return false}
     if lhs.updatedStandbys != rhs.updatedStandbys {return false}
     if lhs.removedStandbys != rhs.removedStandbys {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension Warren_V1_BackupPlan: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".BackupPlan"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}access\0\u{3}cluster_id\0\u{1}generation\0\u{1}items\0\u{3}rereads_all\0")
-
-  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._destination) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._access) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.clusterID) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.generation) }()
-      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.items) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.rereadsAll) }()
-      default: break
-      }
-    }
-  }
-
-  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._destination {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    try { if let v = self._access {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if !self.clusterID.isEmpty {
-      try visitor.visitSingularStringField(value: self.clusterID, fieldNumber: 3)
-    }
-    if !self.generation.isEmpty {
-      try visitor.visitSingularStringField(value: self.generation, fieldNumber: 4)
-    }
-    if !self.items.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.items, fieldNumber: 5)
-    }
-    if self.rereadsAll != false {
-      try visitor.visitSingularBoolField(value: self.rereadsAll, fieldNumber: 6)
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  package static func ==(lhs: Warren_V1_BackupPlan, rhs: Warren_V1_BackupPlan) -> Bool {
-    if lhs._destination != rhs._destination {return false}
-    if lhs._access != rhs._access {return false}
-    if lhs.clusterID != rhs.clusterID {return false}
-    if lhs.generation != rhs.generation {return false}
-    if lhs.items != rhs.items {return false}
-    if lhs.rereadsAll != rhs.rereadsAll {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension Warren_V1_BackupPlan.Item: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = Warren_V1_BackupPlan.protoMessageName + ".Item"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{1}policy\0\u{1}stack\0\u{1}service\0\u{1}group\0")
-
-  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._volume) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._policy) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.stack) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.service) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.group) }()
-      default: break
-      }
-    }
-  }
-
-  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._volume {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    try { if let v = self._policy {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if !self.stack.isEmpty {
-      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 3)
-    }
-    if !self.service.isEmpty {
-      try visitor.visitSingularStringField(value: self.service, fieldNumber: 4)
-    }
-    if !self.group.isEmpty {
-      try visitor.visitSingularStringField(value: self.group, fieldNumber: 5)
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  package static func ==(lhs: Warren_V1_BackupPlan.Item, rhs: Warren_V1_BackupPlan.Item) -> Bool {
-    if lhs._volume != rhs._volume {return false}
-    if lhs._policy != rhs._policy {return false}
-    if lhs.stack != rhs.stack {return false}
-    if lhs.service != rhs.service {return false}
-    if lhs.group != rhs.group {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6161,7 +6004,7 @@ nonisolated extension Warren_V1_ReplicaPromotion: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Replica"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}generation\0\u{1}fenced\0\u{3}data_ids\0\u{3}file_data_ids\0\u{3}size_bytes\0\u{3}confirmed_at\0\u{1}age\0\u{3}age_estimated\0\u{3}wal_age\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}generation\0\u{1}fenced\0\u{3}data_ids\0\u{3}file_data_ids\0\u{3}size_bytes\0\u{3}confirmed_at\0\u{1}age\0\u{3}age_estimated\0\u{3}wal_age\0\u{3}sound_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6179,6 +6022,7 @@ nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._M
       case 8: try { try decoder.decodeSingularMessageField(value: &self._age) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.ageEstimated) }()
       case 10: try { try decoder.decodeSingularMessageField(value: &self._walAge) }()
+      case 11: try { try decoder.decodeSingularMessageField(value: &self._soundAt) }()
       default: break
       }
     }
@@ -6219,6 +6063,9 @@ nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._walAge {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
     } }()
+    try { if let v = self._soundAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6233,6 +6080,7 @@ nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._age != rhs._age {return false}
     if lhs.ageEstimated != rhs.ageEstimated {return false}
     if lhs._walAge != rhs._walAge {return false}
+    if lhs._soundAt != rhs._soundAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6240,7 +6088,7 @@ nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReplicaStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}replica\0\u{1}problem\0\u{1}progress\0\u{3}frozen_for\0\u{1}verification\0\u{3}unwritable_data_ids\0\u{3}out_of_room\0\u{3}wal_problem\0\u{3}wal_detail\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}replica\0\u{1}problem\0\u{1}progress\0\u{3}frozen_for\0\u{1}verification\0\u{3}unwritable_data_ids\0\u{3}out_of_room\0\u{3}wal_problem\0\u{3}wal_detail\0\u{3}round_trip\0")
 
   fileprivate class _StorageClass {
     var _groupID: String = String()
@@ -6253,6 +6101,7 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
     var _outOfRoom: Bool = false
     var _walProblem: String = String()
     var _walDetail: String = String()
+    var _roundTrip: SwiftProtobuf.Google_Protobuf_Duration? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6273,6 +6122,7 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
       _outOfRoom = source._outOfRoom
       _walProblem = source._walProblem
       _walDetail = source._walDetail
+      _roundTrip = source._roundTrip
     }
   }
 
@@ -6301,6 +6151,7 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
         case 8: try { try decoder.decodeSingularBoolField(value: &_storage._outOfRoom) }()
         case 9: try { try decoder.decodeSingularStringField(value: &_storage._walProblem) }()
         case 10: try { try decoder.decodeSingularStringField(value: &_storage._walDetail) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._roundTrip) }()
         default: break
         }
       }
@@ -6343,6 +6194,9 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
       if !_storage._walDetail.isEmpty {
         try visitor.visitSingularStringField(value: _storage._walDetail, fieldNumber: 10)
       }
+      try { if let v = _storage._roundTrip {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6362,6 +6216,7 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
         if _storage._outOfRoom != rhs_storage._outOfRoom {return false}
         if _storage._walProblem != rhs_storage._walProblem {return false}
         if _storage._walDetail != rhs_storage._walDetail {return false}
+        if _storage._roundTrip != rhs_storage._roundTrip {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -22,6 +22,7 @@ struct BackupResults: Sendable {
       if !progress.change.isEmpty { return progress.change }
       let result = progress.result
       if !result.error.isEmpty { return "\(result.incomplete ? "incomplete" : "failed"): \(result.error)" }
+      if !result.exclusion.isEmpty { return "excluded: \(result.exclusion)" }
       let warning = result.warning.isEmpty ? "" : "; \(result.warning)"
       if result.snapshotID.isEmpty { return "ok\(warning)" }
       let frozen = Int((Duration(wire: result.frozenFor) / .milliseconds(1)).rounded(.up))
@@ -56,6 +57,7 @@ struct BackupResults: Sendable {
     let rows = results.filter { !format.quiet || $0.result.error.isEmpty && !$0.result.snapshotID.isEmpty }.map(
       Row.init)
     try format.print(results, rows: rows)
+    // Only a manager of 0.8.0 sends these.
     for text in results.flatMap(\.leftOut) { Terminal.warn("not saved: \(text)") }
     guard let first = failed.first else { return }
     throw WarrenError(

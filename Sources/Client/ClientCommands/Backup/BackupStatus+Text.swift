@@ -11,7 +11,7 @@ extension Warren_V1_BackupStatus {
     let scope = destination.stack.isEmpty ? "all stacks and services" : "stack \(destination.stack)"
     return """
         Repository: \(destination.repository)
-        Covers: the cluster's state, loaded images, and the present and future volumes and relative paths of \(scope)
+        Covers: the cluster's state, loaded images, and the present and future volumes and paths of \(scope)
         Schedule: \(schedule.expression) (\(zone)), next at \(nextRunAt.rfc3339)
         Keep: \(destination.keep)
         Max freeze: \(Duration(wire: destination.maxFreeze) / .seconds(1))s
@@ -55,7 +55,7 @@ extension Warren_V1_BackupStatus {
 extension Warren_V1_PutBackupDestinationResponse {
   var summary: String {
     let tried = triedNodes.isEmpty ? "" : "  Tried from: \(triedNodes.joined(separator: ", "))\n"
-    let excluded = status.entries.filter { $0.state == "excluded" }.map { "  \($0.name): \($0.reason)\n" }
+    let excluded = status.entries.filter { $0.state == "excluded" || $0.leftOut }.map { "  \($0.name): \($0.reason)\n" }
     return status.settings + tried + (excluded.isEmpty ? "" : "\nNot covered:\n" + excluded.joined())
   }
 }

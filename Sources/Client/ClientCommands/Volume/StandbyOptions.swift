@@ -6,7 +6,17 @@ import WarrenProto
 
 /// The options of `volume update` that configure a volume's standby copy. Omitted options keep their current values.
 struct StandbyOptions: ParsableArguments {
-  enum Failover: String, ExpressibleByArgument, CaseIterable { case manual, auto }
+  enum Failover: String, ExpressibleByArgument, CaseIterable {
+    case manual, lossless, auto
+
+    var wire: Warren_V1_FailoverMode {
+      switch self {
+      case .manual: .manual
+      case .lossless: .lossless
+      case .auto: .auto
+      }
+    }
+  }
 
   @Flag(help: ArgumentHelp("Keep a copy on another node; \(StandbyPolicy.lossWarning).")) var standby = false
   @Option(
@@ -16,12 +26,13 @@ struct StandbyOptions: ParsableArguments {
   var every: Duration?
   @Option(
     help: ArgumentHelp(
-      "With auto, the standby takes over unattended, but \(StandbyPolicy.leaseCost) (default: manual).",
+      "The standby takes over by itself if that loses nothing (lossless, the default), or up to --max-loss (auto). "
+        + "Unless it is manual, \(StandbyPolicy.leaseCost).",
       valueName: "mode"))
   var failover: Failover?
   @Flag(inversion: .prefixedNo, help: "Stream PostgreSQL's log between copies, so that a failover loses a moment.")
   var wal: Bool?
-  @Option(durationHelp: "An older standby never takes over unattended (default: 15m).")
+  @Option(durationHelp: "With auto, an older standby never takes over by itself (default: 15m).")
   var maxLoss: Duration?
   @Option(durationHelp: "How long a copy may freeze the writers (default: 5s).")
   var maxFreeze: Duration?
@@ -51,7 +62,7 @@ struct StandbyOptions: ParsableArguments {
     request.standby = .with {
       if let standbyNode { $0.nodeID = standbyNode }
       if let every { $0.interval = every.wire }
-      if let failover { $0.failover = failover == .auto ? .auto : .manual }
+      if let failover { $0.failover = failover.wire }
       if let maxLoss { $0.maxLoss = maxLoss.wire }
       if let maxFreeze { $0.maxFreeze = maxFreeze.wire }
       if let bandwidth { $0.bandwidth = bandwidth }

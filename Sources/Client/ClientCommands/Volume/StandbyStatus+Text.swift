@@ -39,10 +39,12 @@ extension Warren_V1_StandbyStatus {
     return walProblem.isEmpty ? nil : "the log does not stream: \(walProblem)"
   }
 
+  private var manualText: String { manualReason.isEmpty ? "manual" : "manual (\(manualReason))" }
+
   /// Like `details`, for shared storage, of which nothing is copied.
   var detailsWithoutCopy: [(String, String)] {
     if state.isEmpty { return [] }
-    let mode = policy.failover == .auto ? "auto" : "manual, which does not stop the old writers"
+    let mode = policy.failover == .manual ? "\(manualText), which does not stop the old writers" : "auto"
     return [("Standby", "\(nodeID.isEmpty ? "on no node yet" : "on \(nodeID)"), without a copy"), ("Failover", mode)]
   }
 
@@ -51,7 +53,12 @@ extension Warren_V1_StandbyStatus {
     if state.isEmpty { return [] }
     let place = nodeID.isEmpty ? "on no node yet" : "on \(nodeID)"
     let maxLoss = DurationText.format(Duration(wire: policy.maxLoss))
-    let mode = policy.failover == .auto ? "auto, if the standby is younger than \(maxLoss)" : "manual"
+    let mode =
+      switch policy.failover {
+      case .auto: "auto, if the standby is younger than \(maxLoss)"
+      case .manual: manualText
+      default: "by itself if that loses nothing, otherwise by command"
+      }
     let limit = policy.bandwidth > 0 ? ", at up to \(ByteCount.text(policy.bandwidth))/s" : ""
     let streams = policy.wal && state == "ok" && hasWalLag && walProblem.isEmpty
     let isRare = streams && walLag == age && !policy.keepsInterval

@@ -12,7 +12,7 @@ struct VolumeExport: AsyncParsableCommand {
     commandName: "export", abstract: "Write a volume's data to a tar archive on this machine.",
     discussion: example(
       "warren volume export pgdata pgdata.tar --stop", "warren volume export uploads - | zstd >uploads.tar.zst",
-      note: "Writers are frozen for up to 5s, so that the archive is of one moment; a warning says when it is not. "
+      note: "Writers are frozen for up to 5s, so that the archive is of one moment; if that fails, so does the export. "
         + "With --stop the users start again when it ends, also if it is cut off or not read for a minute."))
 
   @Argument(help: "Name or id.", completion: .volumeNames) var name: String
@@ -34,8 +34,7 @@ struct VolumeExport: AsyncParsableCommand {
         if let target { try target.write(chunk) } else { try Terminal.show(bytes: chunk) }
       }
       if !stop, !volume.services.isEmpty, case .live(let reason) = consistency {
-        let users = volume.services.joined(separator: ", ")
-        Terminal.note("warning: \(users) may have written to it meanwhile (\(reason)); for a database, use --stop")
+        throw ExportConsistency.refusal(because: reason)
       }
       return volume
     }

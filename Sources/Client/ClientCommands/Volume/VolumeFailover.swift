@@ -19,6 +19,7 @@ struct VolumeFailover: AsyncParsableCommand {
 
   @Argument(help: "Name or id, or a relative path.", completion: .volumeNames) var name: String
   @Flag(help: "Only say what would happen.") var dryRun = false
+  @Flag(help: "The volume's node is switched off. Needed if it is down and has no fence.") var machineIsOff = false
   @OptionGroup var confirmation: Confirmation
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
@@ -33,6 +34,7 @@ struct VolumeFailover: AsyncParsableCommand {
       if dryRun { return try format.print(plan, id: name, text: lines.map { "\($0)\n" }.joined()) }
       let serviceWait = waiting.serviceWait(client, options.settings)
       for line in lines { Terminal.note(line) }
+      if !plan.refusalUnlessOff.isEmpty, !machineIsOff { throw WarrenError(.failedPrecondition, plan.refusalUnlessOff) }
       if plan.hasAge {
         try confirmation.require("Fail over, and lose those writes?")
       } else if !plan.warnings.isEmpty {
@@ -40,7 +42,9 @@ struct VolumeFailover: AsyncParsableCommand {
       }
       let start = { () async throws -> Warren_V1_Operation in
         if plan.hasOperation { return plan.operation }
-        return try await client.startFailover(ofVolume: name, confirmed: plan.failover, options.callOptions).operation
+        return try await client.startFailover(
+          ofVolume: name, confirmed: plan.failover, machineIsOff: machineIsOff, options.callOptions
+        ).operation
       }
       guard let serviceWait else {
         let started = try await start()

@@ -10,7 +10,7 @@ struct VolumeUndelete: AsyncParsableCommand {
     commandName: "undelete", abstract: "Bring volumes back from the trash.",
     discussion: example(
       "warren volume undelete pgdata", "warren volume undelete 6ssf52wp0k062w7d28db --name pgdata-old",
-      note: "The trash keeps data for 7 days, unless its disk runs short. 'warren volume list --deleted' lists it."))
+      note: "The trash keeps data for 7 days. 'warren volume list --deleted' lists it."))
 
   @Argument(help: "Ids, or names: the volume that was deleted last under each.") var names: [String]
   @Option(help: "Another name than it had.") var name = ""

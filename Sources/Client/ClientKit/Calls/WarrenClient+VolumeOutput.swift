@@ -26,7 +26,7 @@ extension Warren_V1_DeleteVolumeResponse {
     let name = volume.unknown ? "\(trashID) --name NAME" : volume.name
     let days = VolumeCopy.trashPeriod.components.seconds / 86400
     let wayBack =
-      "its data is in the trash for \(days) days, unless the disk runs short; "
+      "its data is in the trash for \(days) days; "
       + "to bring it back: warren volume undelete \(name)"
     Terminal.notes((trashID.isEmpty ? [] : [wayBack]) + notes)
   }

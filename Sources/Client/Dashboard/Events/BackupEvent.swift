@@ -7,24 +7,22 @@ struct BackupEvent: Encodable, Sendable {
   private var succeeded: Bool?
   private var results = 0
   private var failures: [String] = []
-  private var leftOut: [String] = []
 
   var outcome: OutcomeEvent { OutcomeEvent(text: text, succeeded: succeeded) }
 
   mutating func add(_ progress: Warren_V1_BackupProgress) {
     let amount = progress.doneBytes > 0 ? ", \(ByteCount.text(progress.doneBytes))" : ""
     guard progress.hasResult else { return text = "\(progress.name): \(progress.step)\(amount)" }
-    leftOut += progress.leftOut
+    if !progress.result.exclusion.isEmpty { return }
     if !progress.result.error.isEmpty { failures.append("\(progress.name): \(progress.result.error)") }
     // The cluster's state is saved too, but is not the stack's data.
     if progress.result.subject != BackupRecord.state || !progress.result.error.isEmpty { results += 1 }
   }
 
   mutating func finish() {
-    let rest = leftOut.map { "; not saved: \($0)" }.joined()
-    if let first = failures.first { return fail("\(failures.count) of \(results) backups failed; \(first)\(rest)") }
-    text = (results == 0 ? "no data of this stack was saved" : "\(results) of \(results) backups were saved") + rest
-    succeeded = results > 0 || leftOut.isEmpty
+    if let first = failures.first { return fail("\(failures.count) of \(results) backups failed; \(first)") }
+    text = results == 0 ? "no data of this stack was saved" : "\(results) of \(results) backups were saved"
+    succeeded = true
   }
 
   private mutating func fail(_ reason: String) {

@@ -40,7 +40,7 @@ struct SyncMessages {
         notes.append("\(path): the cluster's versions of \(names) would go to the trash")
       } else if let names = names(report.displaced), !answer.trashID.isEmpty {
         notes.append(
-          "\(path): the cluster's versions of \(names) are in the trash for up to 7 days; "
+          "\(path): the cluster's versions of \(names) are in the trash for 7 days; "
             + "to get them back as a volume: warren volume undelete \(answer.trashID)")
       }
     }

@@ -8,7 +8,7 @@ import WarrenProto
 
 /// Removes unused objects for Docker's `prune` commands. It keeps everything that Docker would keep. It also keeps
 /// stopped services that were not created by `docker run`, because the cluster holds their history, and often their
-/// only definition.
+/// only definition. As in Docker, it acts on one machine; only networks belong to the whole cluster.
 struct Pruning {
   enum Kind: Equatable {
     case containers, networks, images
@@ -47,6 +47,18 @@ struct Pruning {
 
   let index: ContainerIndex
   let filter: PruneFilter
+
+  /// The node whose containers, volumes and images are pruned.
+  private var node: NodeID {
+    get throws {
+      let workers = index.nodes.filter(\.isWorker)
+      if let own = index.nodes.localNode ?? (workers.count == 1 ? workers.first?.id : nil) { return own }
+      throw WarrenError(
+        .failedPrecondition,
+        "nothing was removed; a prune acts on its own node, and this machine runs no containers of the cluster; "
+          + "run it on a node, or use 'warren volume prune' and 'warren image prune'")
+    }
+  }
 
   func run(_ kinds: [Kind]) async throws {
     var freedBytes: Int64 = 0
@@ -88,7 +100,8 @@ struct Pruning {
   }
 
   private func pruneContainers() async throws -> [String] {
-    let containers = Self.exited(among: index.containers, of: index.services, filter)
+    let node = try node
+    let containers = Self.exited(among: index.containers, of: index.services, filter).filter { $0.task.nodeID == node }
     let byService = Dictionary(grouping: containers, by: \.task.serviceID).sorted(on: \.key).map(\.value)
     return try await remove(byService) { try await index.remove($0) }.joined().map(\.task.id.rawValue)
   }
@@ -102,10 +115,19 @@ struct Pruning {
       .map(\.name)
   }
 
+  /// Whether the volume was last used by a project's service that is gone, and that `up` would bring back.
+  static func isOfDownProject(_ volume: Warren_V1_Volume, beside services: [Warren_V1_Service]) -> Bool {
+    volume.lastUsers.contains { user in
+      !user.stack.isEmpty && !services.contains { $0.spec.name == user.serviceName && !$0.deleting }
+    }
+  }
+
   private func pruneVolumes(includingNamed: Bool) async throws -> [String] {
+    let node = try node
     // Docker never prunes a volume with options, such as an NFS mount.
     let unused = try await index.client.allVolumes(index.options.callOptions).volumes.filter {
-      $0.isPrunable(includingNamed: includingNamed) && $0.options.isEmpty
+      $0.isPrunable(includingNamed: includingNamed) && $0.options.isEmpty && ["", node.rawValue].contains($0.nodeID)
+        && !Self.isOfDownProject($0, beside: index.services)
         && filter.passes(createdAt: $0.meta.createdAt, labels: $0.composeLabels)
     }
     return try await remove(unused) {
@@ -119,19 +141,16 @@ struct Pruning {
     }
     // Without a filter, the nodes also remove what failed pulls have left.
     var all = Warren_V1_PruneImagesRequest()
-    all.allNodes = true
+    all.nodeID = try node.rawValue
     all.dryRun = !filter.isEmpty
     let unused = try await prune(all)
     Terminal.warnings(unused.notes)
     var answers = all.dryRun ? [] : [unused]
     let chosen = unused.images.filter { all.dryRun && filter.passes(createdAt: $0.createdAt) }
-    for (node, images) in Dictionary(grouping: chosen, by: \.nodeID) {
-      answers.append(
-        try await prune(
-          .with {
-            $0.nodeID = node
-            $0.references = images.map(\.reference)
-          }))
+    if !chosen.isEmpty {
+      all.dryRun = false
+      all.references = chosen.map(\.reference)
+      answers.append(try await prune(all))
     }
     freedBytes += answers.map(\.freedBytes).reduce(0, +)
     return Set(answers.flatMap(\.images).map { "untagged: \($0.shortName)" }).sorted()

@@ -26,7 +26,7 @@ struct DockerBuilderGroup: AsyncParsableCommand {
 
 struct DockerSystemGroup: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "system", abstract: "Show disk usage, and remove what the cluster no longer uses.",
+    commandName: "system", abstract: "Show disk usage, and remove what is no longer used.",
     discussion: example("warren docker system prune"), subcommands: [DockerSystemDf.self, DockerSystemPrune.self])
 }
 
@@ -38,7 +38,7 @@ struct PruneOptions: ParsableArguments {
   func prune(_ kinds: [Pruning.Kind]) async throws {
     let filter = try PruneFilter(filter, for: kinds)
     if !kinds.isEmpty {
-      try confirmation.require("Remove from the whole cluster: \(kinds.map(\.summary).joined(separator: "; "))?")
+      try confirmation.require("Remove: \(kinds.map(\.summary).joined(separator: "; "))?")
     }
     try await ContainerIndex.connected { try await Pruning(index: $0, filter: filter).run(kinds) }
   }

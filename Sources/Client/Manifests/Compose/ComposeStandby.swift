@@ -17,7 +17,7 @@ enum ComposeStandby {
     // Treating an empty value as `false` would leave the user without the standby that they expect.
     if value.isNull { throw value.error("the standby is empty; give true, false or its settings") }
     var policy = StandbyPolicy()
-    if let word = try? value.text(), ["auto", "manual"].contains(word) {
+    if let word = try? value.text(), ["auto", "lossless", "manual"].contains(word) {
       throw value.error("a standby is true, false or its settings; write: standby: {failover: \(word)}")
     }
     guard value.isMapping else { return try value.flag() ? policy : nil }
@@ -28,7 +28,8 @@ enum ComposeStandby {
         policy.interval = try field.value.text(DurationText.parse)
         policy.keepsInterval = true
       case "wal": policy.streamsWAL = try field.value.flag()
-      case "failover": policy.failover = try field.value.choice([("manual", .manual), ("auto", .auto)])
+      case "failover":
+        policy.failover = try field.value.choice([("manual", .manual), ("lossless", .lossless), ("auto", .auto)])
       case "max_loss": policy.maxLoss = try field.value.text(DurationText.parse)
       case "max_freeze": policy.maxFreeze = try field.value.text(DurationText.parse)
       case "bandwidth":

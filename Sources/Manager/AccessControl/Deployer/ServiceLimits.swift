@@ -34,7 +34,9 @@ enum ServiceLimits {
   ///   - hasData: whether the service has anonymous volumes with data, which `disposable` would give up.
   /// - Returns: the Compose keys of the changes that are refused regardless of the stack's existing access.
   static func violations(from old: ServiceSpec?, to new: ServiceSpec, hasData: Bool = true) -> [String] {
-    var reference = old ?? ServiceSpec(name: new.name, task: TaskSpec(container: ContainerSpec(image: "")))
+    let new = new.withFormerStandbyDefault
+    let bare = ServiceSpec(name: new.name, task: TaskSpec(container: ContainerSpec(image: "")))
+    var reference = old?.withFormerStandbyDefault ?? bare
     if !hasData || !new.isDisposable { reference.isDisposable = new.isDisposable }
     let rules = freeRules + reachRules + protectionRules
     let keys = rules.compactMap { $0.violation(reference, new) }

@@ -44,7 +44,7 @@ enum FieldAccess {
     BackupPolicy: method ~command ~verify verify_only
     BackupProgress: destination name step done_bytes total_bytes result lost damaged change left_out
     BackupRecord: meta destination_id subject attempted_at running error incomplete failures succeeded_at snapshot_id
-      size_bytes frozen_for shares_disk progress damage last_data_at warning title stack
+      size_bytes frozen_for shares_disk progress damage last_data_at warning title stack exclusion
     BackupSelection: destination volume stack
     BackupSnapshot: id destination name time kind cluster_id stack node_id incomplete rewritten superseded damaged
     BackupStatus: destination next_run_at entries check drills
@@ -99,7 +99,7 @@ enum FieldAccess {
     ExitStatus: code reason at last_lines cause
     ExternalObject: kind name
     FailedRead: part parts error
-    Failover: group_id epoch data_time automatic empty_volumes lossless
+    Failover: group_id epoch data_time automatic empty_volumes lossless last_seen_at
     FailoverRecord: at from_node_id to_node_id data_time
     FileSync: tree rules contents dry_run -data_id -exclusive -displaced
     FileSyncReport: written removed conflicts kept changed_in_cluster displaced replaces_database changes_anything
@@ -272,7 +272,7 @@ enum FieldAccess {
       ~last_lines serving start_time no_copy had_outage
     StandbyPolicy: node_id interval failover max_loss max_freeze bandwidth wal keeps_interval
     StandbyStatus: node_id state age reason policy volumes failover_obstacle auto_ready last_failover verification
-      size_bytes wal_lag wal_problem
+      size_bytes wal_lag wal_problem fenced manual_reason
     StandbyVerification: verified_at ~differences difference_count
     StartRestoreRequest: restore dry_run request_id
     StartRestoreResponse: operation findings choices
@@ -282,7 +282,7 @@ enum FieldAccess {
     StartUpdateResponse: operation
     StreamEventsRequest: follow kinds since until notable
     SuggestedAction: kind target whole_step
-    SupersededData: volume_name at data_time
+    SupersededData: volume_name at data_time last_seen_at
     SyncFilesRequest: volume sync chunk
     SyncFilesResponse: report restarts_users trash_id notes
     SyncedFile: path kind size digest mode

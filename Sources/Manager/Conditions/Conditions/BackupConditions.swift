@@ -5,7 +5,7 @@ import Protection
 /// Reports backup problems, separately for each volume and destination, so that an old failure cannot hide a new one.
 enum BackupConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
-    inputs.view.backupDestinations.flatMap { destination in
+    let ofDestinations: [Condition] = inputs.view.backupDestinations.flatMap { destination in
       let status = BackupStatus(of: destination, in: inputs.view, now: inputs.now)
       let name = destination.name
       let damage = status.check.damage.map { damaged($0, at: name, in: inputs.view) }
@@ -15,6 +15,17 @@ enum BackupConditions {
         + entries.compactMap { $0.isUpkeep ? failure(of: $0, at: name) : backup($0, at: name) }
         + entries.flatMap { [emptied($0, at: name), freeze($0, at: destination)].compactMap(\.self) }
     }
+    return ofDestinations + BackupStatus.leftOut(in: inputs.view).map { leftOut($0.item, $0.reason, in: inputs.view) }
+  }
+
+  private static func leftOut(_ item: BackupPlan.Item, _ reason: String, in view: StoreView) -> Condition {
+    let name = item.volume.backupName
+    let first = view.backupDestinations.map(\.meta.createdAt).min() ?? .epoch
+    var condition = Condition(
+      "backup-left-out", .warning, ConditionSubject("volume", name), since: max(first, item.volume.meta.createdAt),
+      summary: "no backup saves \(name), which a service writes to", nextStep: reason)
+    if !item.stack.isEmpty { condition.stacks = [item.stack] }
+    return condition
   }
 
   private static func damaged(_ damage: BackupDamage, at name: String, in view: StoreView) -> Condition {
@@ -31,7 +42,7 @@ enum BackupConditions {
 
   private static func backup(_ entry: BackupStatus.Entry, at name: String) -> Condition? {
     guard [.failed, .incomplete, .overdue].contains(entry.state) else { return nil }
-    // A failure without an error text means that the repository is damaged, which is reported separately.
+    // Without an error text, the repository is damaged or the data is left out. Both are reported separately.
     if entry.state == .failed, entry.record.error.isEmpty { return nil }
     let state = entry.state.rawValue
     let incident = entry.item?.volume.id.rawValue ?? (entry.name == BackupRecord.state ? "state" : entry.name)

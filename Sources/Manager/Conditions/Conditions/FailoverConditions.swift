@@ -17,7 +17,22 @@ enum FailoverConditions {
     let superseded = inputs.view.volumes.filter { $0.kind == .superseded && $0.disposal == nil }.sorted(on: \.name)
     return Dictionary(grouping: superseded, by: \.superseded?.at).values.compactMap { loss(of: $0, inputs) }
       + inputs.view.groupsWithoutPrimary.compactMap { waiting($0, inputs) }
+      + inputs.view.standbyGroups.compactMap { liftedFence(of: $0, inputs) }
       + inputs.view.operations.compactMap { convertedPath(by: $0, inputs) }
+  }
+
+  private static func liftedFence(of group: StandbyGroup, _ inputs: ConditionInputs) -> Condition? {
+    let volumes = inputs.view.volumes(of: group)
+    guard group.stoppedDaemon != nil, inputs.view.node(group.primary) != nil, let name = volumes.map(\.name).min()
+    else { return nil }
+    var condition = Condition(
+      "fence-lifted", .warning, ConditionSubject("volume", name), since: group.meta.updatedAt,
+      summary: "Warren was stopped on node \(group.primary), so volume \(name) has no fence, is not copied, "
+        + "and does not fail over by itself",
+      nextStep: "start Warren on that node")
+    condition.nodes = [group.primary]
+    condition.stacks = stacks(of: volumes)
+    return condition
   }
 
   /// A reboot's failover is no fault, but the owner has to learn that a directory no longer gets the writes.
@@ -38,11 +53,13 @@ enum FailoverConditions {
     let names = records.compactMap(\.superseded?.volume)
     let recovery = records.map { $0.isPath ? "look in \($0.path) there" : "run 'warren volume export \($0.name) FILE'" }
       .joined(separator: ", and ")
+    let loss = DurationText.format((event.lastSeenAt ?? event.at) - event.dataTime)
+    let end = event.lastSeenAt == nil ? "earlier" : "before that node's last sign of life"
     var condition = Condition(
       failedOver, .warning, ConditionSubject("volume", event.volume),
       incident: "\(failedOver)-\(event.at.inWholeSeconds)", since: event.at,
       summary: "volume \(names.abridgedList) failed over from node \(old.nodeID ?? "") with its data as of "
-        + "\(event.dataTime.inWholeSeconds), \(DurationText.format(event.at - event.dataTime)) earlier; "
+        + "\(event.dataTime.inWholeSeconds), \(loss) \(end); "
         + "later writes are lost" + (records.contains(where: \.isPath) ? "; its path is now a volume" : ""),
       nextStep: "to recover them when that node is back, \(recovery); "
         + "then: warren volume delete \(records.map(\.name).joined(separator: " "))")
@@ -64,7 +81,7 @@ enum FailoverConditions {
     guard let name = volumes.map(\.name).min() else { return nil }
     let isRunning = view.unfinishedFailover(of: group.id) != nil
     let obstacle = FailoverPlan.obstacle(to: group, in: view) ?? inputs.failoverObstacles[group.id]
-    let mode = group.policy.failover == .auto ? "its standby is being checked" : "its failover is manual"
+    let mode = group.policy.failover.hasFence ? "its standby is being checked" : "its failover is manual"
     let node = view.node(group.primary)
     var condition = Condition(
       "not-failed-over", .critical, ConditionSubject("volume", name),

@@ -17,8 +17,8 @@ enum StandbyConditions {
         guard inputs.view.hasPrimary(status.group) else { return [] }
         let records = status.placement.records
         guard let name = (records.first { $0.standby != nil } ?? records.first)?.name else { return [] }
-        return [copy, stream, freeze, failover, verification, recovery].compactMap { $0(status, name, inputs) }.map {
-          found in
+        let rules = [copy, soundCopy, stream, freeze, failover, verification, recovery]
+        return rules.compactMap { $0(status, name, inputs) }.map { found in
           var condition = found
           let nodes = [status.group.primary, status.group.standbyNode].compactMap(\.self)
           let away = nodes.filter(inputs.view.isLost)
@@ -71,6 +71,20 @@ enum StandbyConditions {
     condition.detail = status.report?.problem ?? ""
     condition.sendsDetail = true
     return condition
+  }
+
+  private static func soundCopy(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
+    let group = status.group
+    let isInTrash = inputs.now - (group.lastFailover?.at ?? .epoch) < VolumeCopy.trashPeriod
+    let trashed = isInTrash ? group.trashedSoundCopy : nil
+    guard let time = trashed ?? status.replica?.soundAt else { return nil }
+    let place = trashed == nil ? "node \(group.standbyNode ?? "")" : "the trash of node \(group.primary)"
+    return Condition(
+      "standby-keeps-sound-copy", .warning, ConditionSubject("volume", name), since: time,
+      summary: "a writer of volume \(name) fails, so \(place) keeps its last sound copy, of \(time.inWholeSeconds)",
+      nextStep: "if the data is damaged, return to that copy: "
+        + (trashed == nil ? "warren volume failover \(name) --detach; when that has ended: " : "")
+        + StandbyGroup.commandsToSoundCopy(of: inputs.view.volumes(of: group)))
   }
 
   private static func stream(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {

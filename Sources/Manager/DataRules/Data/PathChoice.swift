@@ -16,13 +16,15 @@ package struct PathChoice: Error, CustomStringConvertible {
 
   /// The error that asks the operator to choose, because several nodes have or may have the path.
   func refusal(_ survey: DataSurvey) -> WarrenError {
+    // Choosing a node would tie the service to it, although the nodes may share the directory.
+    let untested = survey.proofs[path]?.failure(at: path).map { "; \($0)" } ?? ""
     let places = candidates.sorted().prefix(20).map { node in
       let detail = survey.nodes[node].map { $0.usage[path]?.text ?? "size unknown" }
       return "node \(node) (\(detail ?? "does not answer"))"
     }
     return WarrenError(
       .failedPrecondition,
-      "\(path) of \(user) may be on \(places.joined(separator: " or ")); nothing was changed", cause: self)
+      "\(path) of \(user) may be on \(places.joined(separator: " or ")); nothing was changed\(untested)", cause: self)
   }
 
   /// Binds the slot's path to the directory on `node`. The service need not exist yet.

@@ -204,7 +204,7 @@ struct PathPlacement {
     let writers = view.services.filter { $0.id == service.id || $0.spec.task.writtenPaths.contains(path) }.map(\.spec)
     let policies = writers.flatMap { Array($0.standbys.values) + [$0.defaultStandby].compactMap(\.self) }
     let avoided = Set(policies.compactMap(\.node))
-      .union(policies.contains { $0.failover == .auto } ? view.nodes.vitalManagers : [])
+      .union(policies.contains(where: \.failover.hasFence) ? view.nodes.vitalManagers : [])
     let byLoad = allowed.map { (avoided.contains($0) ? 1 : 0, view.expectedLoad(on: $0), $0) }
       .sorted { $0 < $1 }.map(\.2)
     let preferred = nested.compactMap(\.nodeID).filter(allowed.contains) + byLoad

@@ -10,6 +10,8 @@ struct PathProof: Sendable {
   var mounts: Group = [:]
   /// The sets of nodes that have the same directory. Each node with a network mount is in one, if only by itself.
   var groups: [Group] = []
+  /// The nodes that could not create the token, and so could not be tested.
+  var unwritable: Set<NodeID> = []
 
   /// Starts from an earlier proof, which still holds for the nodes whose mount is unchanged.
   init(mounts: Group, proven: [SharedStorage] = []) {
@@ -19,6 +21,14 @@ struct PathProof: Sendable {
 
   /// The nodes whose mount may be shared, but which are in no group yet.
   var untested: [NodeID] { mounts.filter { !$0.value.isLocal && group(of: $0.key) == nil }.keys.sorted() }
+
+  /// Why no two nodes are known to share the path, although they have a network mount there.
+  func failure(at path: String) -> String? {
+    guard !unwritable.isEmpty, groups.allSatisfy({ $0.count == 1 }) else { return nil }
+    return "whether the nodes share \(path) cannot be tested, because "
+      + "\(unwritable.sorted().abridgedList) could not create a file there, as with root_squash or a read-only export; "
+      + "let the directory's owner write there, and deploy again"
+  }
 
   func group(of node: NodeID?) -> Group? { groups.first { group in node.flatMap { group[$0] } != nil } }
 
@@ -87,6 +97,7 @@ extension VolumeCopier {
         // A mount that has changed during the test proves nothing about the one that was inspected.
         let isProven = written[path] == inspected[writer]?[path]
         let others = found.filter { isProven && $0.value[path] != nil && $0.value[path] == inspected[$0.key]?[path] }
+        if written[path] == nil { proofs[path]?.unwritable.insert(writer) }
         proofs[path]?.add(Set(others.keys).union([writer]))
       }
     }

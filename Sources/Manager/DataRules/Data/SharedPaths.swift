@@ -161,10 +161,14 @@ struct SharedPaths {
     services.sorted(on: \.spec.name).flatMap { unsharedDirectories(of: $0, in: view) } + losses(of: services, in: view)
   }
 
-  /// Names the nodes on which the service writes to their own disk, in a path that other nodes share.
+  /// Names the nodes on which the service writes to their own disk, in a path that other nodes share, or says
+  /// why the sharing could not be tested.
   private func unsharedDirectories(of service: ClusterService, in view: StoreView) -> [Finding] {
     let spec = service.spec
     return Set(spec.task.writtenPaths).sorted().compactMap { path in
+      if let failure = survey.proofs[path]?.failure(at: path) {
+        return Finding(.standby, ObjectName(.service, spec.name), text: failure)
+      }
       guard let proof = survey.proofs[path], let sharing = nodes(sharing: path, with: []), sharing.count > 1 else {
         return nil
       }

@@ -8,6 +8,8 @@ package struct PromotedData {
   package let dataID: String
   /// Whether the path was a single file, which is now stored inside the directory.
   package let isFile: Bool
+  /// The time of the sound copy that the promotion has moved to the trash, if any.
+  package private(set) var soundAt: Timestamp?
 
   package init(old: ClusterVolume, node: NodeID, dataID: String, isFile: Bool) {
     self.old = old
@@ -19,6 +21,7 @@ package struct PromotedData {
   init(_ old: ClusterVolume, at location: DataLocation, of replica: Replica?) {
     let isFile = replica?.fileDataIDs.contains(old.dataID) == true
     self.init(old: old, node: location.node, dataID: location.dataID, isFile: isFile)
+    soundAt = replica?.soundAt
   }
 
   /// The record, updated to point to the new directory.

@@ -10,6 +10,8 @@ package struct ReplicaReading: Sendable {
   package let dataTime: Timestamp
   /// The lease that the primary has given back to the standby's node, if any.
   package var returned: ReturnedLease?
+  /// When the standby's node last heard the primary; nil if its present daemon has not.
+  package var heardPrimaryAt: Timestamp?
   /// False if the disk of the standby's node is read-only or stalled.
   package var takesWrites = true
 
@@ -47,6 +49,7 @@ extension VolumeCopier {
         let status = try await replicas(on: node).listReplicas().first { $0.group == group.id.rawValue }
         var reading = status?.replica.map { ReplicaReading($0, askedAt: now) }
         reading?.returned = grantor?.returned
+        reading?.heardPrimaryAt = grantor.flatMap { $0.hasHeardPrimary ? now + $0.silence * -1 : nil }
         reading?.takesWrites = status?.unwritableDataIDs.isEmpty == true
         return reading
       }

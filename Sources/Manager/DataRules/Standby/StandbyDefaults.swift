@@ -107,7 +107,7 @@ struct StandbyDefaults {
       return .skipped(reason: obstacle)
     }
     let current = record.flatMap(establishedPolicy)
-    if current != nil, policy.failover == .manual { return .whole }
+    if current != nil, policy.failover != .auto { return .whole }
     if current?.failover == .auto, changed.isEmpty { return .whole }
     // A change here would overwrite what `volume update` has set.
     if current != nil, changed.isEmpty, record?.standby != record?.declaredStandby { return .manual(reason: "") }

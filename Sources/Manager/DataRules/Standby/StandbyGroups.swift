@@ -1,6 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 import ManagerCore
+import Orchestration
 
 package enum StandbyGroups {
 
@@ -14,9 +15,25 @@ package enum StandbyGroups {
     }
   }
 
+  /// Makes the failover manual because the primary's daemon stops. `StandbyPlanner` ends that when the next one is up.
+  /// - Returns: whether the group's plan now lifts the fence.
+  package static func pause(
+    _ id: StandbyGroupID, for daemon: Timestamp, on node: NodeID, in transaction: inout StoreTransaction
+  ) throws -> Bool {
+    guard var group = transaction.view.standbyGroups[id], Promotion.mayLiftFence(of: node, group.leaseTerms),
+      transaction.view.node(node)?.description.startedAt == daemon
+    else { return false }
+    if group.policy.failover.hasFence { group.generation += 1 }
+    group.policy.failover = .manual
+    group.stoppedDaemon = daemon
+    try transaction.put(group)
+    return true
+  }
+
   /// Makes `node`, which now has the group's data, the group's primary under a new epoch.
   package static func swapRoles(
     of id: StandbyGroupID, to node: NodeID, after failover: StandbyGroup.Failover? = nil,
+    trashing soundCopy: Timestamp? = nil,
     in transaction: inout StoreTransaction
   ) throws {
     let view = transaction.view
@@ -36,17 +53,28 @@ package enum StandbyGroups {
     }
     group.generation += 1
     group.promotion = nil
+    group.trashedSoundCopy = soundCopy
     group.lastFailover = failover ?? group.lastFailover
     try transaction.put(group)
   }
 }
 
 extension StandbyGroup {
+  /// The commands that give these volumes the sound copies that a failover has moved to the trash.
+  package static func commandsToSoundCopy(of volumes: [ClusterVolume]) -> String {
+    volumes.filter { $0.shared == nil }.map(\.name).sorted()
+      .map { "warren volume undelete \(Replica.trashName(of: $0, "sound")) --name \($0) --replace" }
+      .joined(separator: " && ")
+  }
+
   /// Starts the epoch of a new primary. No copy of an earlier epoch can be promoted.
   mutating func beginEpoch(after old: StandbyGroup) {
     epoch = old.epoch + 1
     formerMembers = old.members
     formerStandby = nil
     fault = nil
+    roundTrip = nil
+    stoppedDaemon = nil
+    hasAwaitedReboot = false
   }
 }

@@ -24,6 +24,9 @@ extension StoreView {
       || services.contains(where: \.spec.asksForStandby)
   }
 
+  /// False while a manager runs 0.8.0, whose copy of the store would say `manual` instead.
+  package var storesLosslessFailover: Bool { logHolders.allSatisfy { $0.description.featureLevel >= .release09 } }
+
   /// Whether the node with the data is up, and can serve it.
   package func hasPrimary(_ group: StandbyGroup) -> Bool {
     guard let primary = node(group.primary), primary.state == .ready else { return false }
@@ -71,7 +74,7 @@ package enum StandbyGuards {
     else {
       return nil
     }
-    return "to use its standby on node \(standby.id), stop Warren on \(group.primary) and run "
+    return "to use its standby on node \(standby.id), shut \(group.primary) down and run "
       + "'warren volume failover \(member.name)'; to give that up: warren volume update \(member.name) --no-standby"
   }
 

@@ -12,8 +12,7 @@ enum WriterState: Comparable {
 }
 
 extension StandbyPlacement {
-  /// How long a task without a health check has to run to count as healthy.
-  package static let startupTime = Duration.seconds(10)
+  package static let startupTime = WriterHealth.startupTime
 
   package func startingWriter(now: Timestamp) -> String? {
     if case .starting(let name) = writerState(now: now) { name } else { nil }

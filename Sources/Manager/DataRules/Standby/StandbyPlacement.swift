@@ -92,7 +92,7 @@ package struct StandbyPlacement {
       let drawbacks = [
         node.id == last, hardwareObstacle(on: node.id) != nil,
         node.description.architecture != architecture, shortage(on: node) != nil,
-        policy.failover == .auto && !view.quorumSurvives(node.id), !node.diskPressure.isEmpty,
+        policy.failover.hasFence && !view.quorumSurvives(node.id), !node.diskPressure.isEmpty,
       ]
       return drawbacks.map { $0 ? 1 : 0 } + [view.standbyGroups.count { $0.standbyNode == node.id }]
     }
@@ -157,6 +157,18 @@ package struct StandbyPlacement {
       + "run three managers, or keep the data on a node that is not a manager"
   }
 
+  /// Why the default failover is manual with a standby on this node. Unlike `auto`, nobody has accepted a fence's cost.
+  package func obstacleToLossless(on node: NodeID?, isDistant: Bool = false) -> String? {
+    if let obstacleToAuto { return obstacleToAuto }
+    if let node, !view.quorumSurvives(node) {
+      return "node \(node) has both the standby and the quorum, so its loss would stop the writers; run three managers"
+    }
+    // 0.8.0 reads this mode as `manual`, and would not keep the fence up.
+    let older = view.nodes.filter { ($0.holdsLog || $0.id == primary) && $0.description.featureLevel < .release09 }
+    if let id = older.map(\.id).min() { return "node \(id) runs an earlier release; upgrade Warren there" }
+    return isDistant ? "its standby is over 5 ms away; to fence it all the same, set its failover to auto" : nil
+  }
+
   /// Describes a task that cannot be fenced off from the network, such as an old revision's task or a one-off command.
   package var unfencedTask: String? {
     view.tasks(using: records).first { usesHostNetwork($0.spec) || canRemoveFence($0.spec) }
@@ -191,9 +203,10 @@ extension StandbyPlacement {
 }
 
 extension StandbyPolicy {
-  /// Merges the policies of volumes that fail over together.
+  /// Merges the policies of volumes that fail over together. A chosen failover wins over the default.
   static func strictest(of policies: [StandbyPolicy]) -> StandbyPolicy? {
-    guard var merged = policies.first(where: { $0.failover == .auto }) ?? policies.first else { return nil }
+    let chosen = policies.first { $0.failover == .auto } ?? policies.first { $0.failover == .manual }
+    guard var merged = chosen ?? policies.first else { return nil }
     for policy in policies {
       merged.node = merged.node ?? policy.node
       merged.interval = min(merged.interval, policy.interval)

@@ -52,15 +52,22 @@ package struct StandbyPlanner {
       group.members = Dictionary(uniqueKeysWithValues: members.map { ($0.id, $0.dataID) })
       group.policy = policy
       group.standbyNode = standbyNode(of: group, placement, in: view)
-      // If failover is impossible, use manual mode. Automatic mode would gain nothing, and its fencing would stop the
-      // writing service whenever the managers are unreachable.
-      let isFit = group.standbyNode.map { placement.lastingObstacle(on: $0) == nil } == true
-      if !isFit || placement.obstacleToAuto != nil || placement.unfencedTask != nil { group.policy.failover = .manual }
-      if view.node(primary)?.obstacleToStandbys != nil { group.policy.failover = .manual }
+      if group.standbyNode != old?.standbyNode { group.roundTrip = nil }
+      if group.stoppedDaemon != view.node(primary)?.description.startedAt { group.stoppedDaemon = nil }
+      if !mayHaveFence(group, placement, in: view) { group.policy.failover = .manual }
       if members.contains(where: { old?.members[$0.id] != $0.dataID }) { group.readyGeneration = nil }
       try store(group, replacing: old, writers: placement.writerState(now: now), in: &transaction)
     }
     for group in unmatched { try transaction.remove(group) }
+  }
+
+  /// If no automatic failover is possible, a fence gains nothing, and stops the writers whenever no grantor answers.
+  private func mayHaveFence(_ group: StandbyGroup, _ placement: StandbyPlacement, in view: StoreView) -> Bool {
+    guard let node = group.standbyNode, group.stoppedDaemon == nil, placement.lastingObstacle(on: node) == nil,
+      placement.unfencedTask == nil, view.node(group.primary)?.obstacleToStandbys == nil
+    else { return false }
+    if group.policy.failover == .auto { return placement.obstacleToAuto == nil }
+    return placement.obstacleToLossless(on: node, isDistant: group.isDistant) == nil
   }
 
   /// Returns the group if it must be kept because its primary is unreachable, so the standby may be the only copy.
@@ -73,7 +80,7 @@ package struct StandbyPlanner {
     if left.isEmpty { return nil }
     var kept = group
     kept.members = group.members.filter { member in left.contains { $0.id == member.key } }
-    kept.policy = StandbyPolicy.strictest(of: left.sorted(on: \.name).compactMap(\.standby)) ?? .init()
+    kept.policy = StandbyPolicy.strictest(of: left.sorted(on: \.name).compactMap(\.standby)) ?? .init(failover: .manual)
     if group.policy.failover == .manual { kept.policy.failover = .manual }
     return kept
   }
@@ -91,7 +98,7 @@ package struct StandbyPlanner {
       return better
     }
     // Avoid a standby node that the quorum depends on. If it went down, the primary could not renew its write lease.
-    if let current, group.policy.failover == .auto, !view.quorumSurvives(current.id),
+    if let current, group.policy.failover.hasFence, !view.quorumSurvives(current.id),
       let better = placement.bestNode(for: group.policy), view.quorumSurvives(better)
     {
       return better
@@ -111,6 +118,8 @@ package struct StandbyPlanner {
     in transaction: inout StoreTransaction
   ) throws {
     var new = group
+    if new.policy.failover == .lossless { try transaction.raiseFeatureLevel(to: .release09) }
+    if writers == .healthy { new.trashedSoundCopy = nil }
     if let writers, new.isReadyAtRest, writers != .atRest { new.readyGeneration = nil }
     let becomesReady = new.readyGeneration == nil && (writers == .healthy || writers == .atRest)
     if new.readyGeneration == nil { new.isReadyAtRest = writers == .atRest }
@@ -123,7 +132,7 @@ package struct StandbyPlanner {
     }
     if let old,
       new.primary != old.primary || new.standbyNode != old.standbyNode || new.members != old.members
-        || new.policy.failover != old.policy.failover || becomesReady
+        || new.policy.failover.hasFence != old.policy.failover.hasFence || becomesReady
     {
       new.generation += 1
     }

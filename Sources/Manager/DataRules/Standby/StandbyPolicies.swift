@@ -31,8 +31,9 @@ package enum StandbyPolicies {
       // Keep the policy while the stack that declared it is down, even if another service mounts the volume.
       let stacks = volume.lastUsers.map(\.stack).filter { !$0.isEmpty }
       if policy == nil, stacks.contains(where: { view.services(ofStack: $0).allSatisfy(\.deleting) }) { continue }
+      let isSameFile = policy?.withFormerDefault == volume.declaredStandby?.withFormerDefault
+      if !isSameFile || volume.standby == volume.declaredStandby { volume.standby = policy }
       volume.declaredStandby = policy
-      volume.standby = policy
       try transaction.put(volume)
     }
     try SharedRecords.alignNetworkVolumes(in: &transaction)
@@ -61,6 +62,8 @@ package enum StandbyPolicies {
     let placement = StandbyPlacement([volume], in: view)
     var policy = try StandbyPolicy(wire: change, base: placement.policy ?? StandbyPolicy())
     try policy.validate()
+    if change.failover == .lossless { try transaction.raiseFeatureLevel(to: .release09) }
+    if !view.storesLosslessFailover { policy = policy.withFormerDefault }
     if policy.streamsWAL {
       if change.wal, let obstacle = placement.obstacleToWAL { throw refusal(obstacle) }
       if change.hasInterval || policy.interval != StandbyPolicy().interval { policy.keepsInterval = true }

@@ -97,7 +97,7 @@ enum StandbyReview {
     }
     if policy != old.upcomingPolicy, placement.records.needNoCopy {
       texts.append(
-        policy.failover == .auto
+        placement.fences(with: policy)
           ? "\(placement.title) needs no copy, and its writers fail over automatically, so \(StandbyPolicy.leaseCost)"
           : "\(placement.title) needs no copy; its writers fail over by command, which does not stop the old ones")
     } else if policy != old.upcomingPolicy {
@@ -113,6 +113,8 @@ enum StandbyReview {
       }
       if policy.failover == .auto {
         texts.append("\(placement.title) fails over automatically, so \(StandbyPolicy.leaseCost)")
+      } else if placement.fences(with: policy) {
+        texts.append("\(placement.title) fails over by itself if that loses nothing, so \(StandbyPolicy.leaseCost)")
       }
       texts.append("for the standby of \(placement.title), \(StandbyPolicy.roomNote)")
     }
@@ -146,6 +148,11 @@ extension StandbyPlacement {
   fileprivate var title: String {
     let record = records.first { $0.standby != nil } ?? records.first
     return record.map { "volume \($0.name)" } ?? "the data of \(services.map(\.spec.name).abridgedList)"
+  }
+
+  fileprivate func fences(with policy: StandbyPolicy) -> Bool {
+    guard policy.failover == .lossless else { return policy.failover.hasFence }
+    return obstacleToLossless(on: namedNode(by: policy) ?? bestNode(for: policy)) == nil
   }
 
   fileprivate func warning(aboutVital node: NodeID) -> String {

@@ -77,12 +77,13 @@ package struct SharedStorageLoops: Sendable {
       guard paths.contains(path) else {
         // Nothing inspects an unused path, so nothing else would end this state.
         record.shared?.unavailable = []
+        record.shared?.forgetNodes { transaction.view.node($0) == nil }
         try SharedRecords.put(record, in: &transaction)
         continue
       }
       record.shared = (proofs[path] ?? PathProof(mounts: inspected.compactMapValues { $0[path] })).sharing(of: old)
+      record.shared?.forgetNodes { transaction.view.node($0) == nil }
       for (node, mount) in record.shared?.mounts ?? [:] {
-        if transaction.view.node(node) == nil { record.shared?.mounts[node] = nil }
         guard let answer = inspected[node], answer[path] != mount else { continue }
         let place = NodePath(node: node, path: path)
         missed.insert(place)

@@ -124,7 +124,9 @@ package struct VolumeMover {
         operation.step = isLast ? .cleaningUp : .waiting
         operation.attempts = 0
         operation.copies = []
-        operation.garbage += volumes.compactMap { $0.location(toTrash: $0.hasData, now: store.now()) }
+        operation.garbage += volumes.compactMap {
+          $0.location(toTrash: $0.hasData, isExpendable: true, now: store.now())
+        }
         operation.findings += volumes.map {
           Finding(.moved, ObjectName(.volume, $0.name), on: target, text: "volume \($0.name) is moved to \(target)")
         }

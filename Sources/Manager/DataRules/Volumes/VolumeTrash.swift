@@ -36,7 +36,7 @@ extension VolumeCopier {
   /// Trashes or deletes the volume's directory, as its `disposal` says.
   /// - Returns: false when the caller should try again.
   func dispose(of volume: ClusterVolume, in view: StoreView, now: Timestamp) async -> Bool {
-    guard let location = volume.location(toTrash: volume.disposal == .trash, now: now), view.node(location.node) != nil,
+    guard let location = volume.locationToDispose(in: view, now: now), view.node(location.node) != nil,
       case .left = await dispose(of: location)
     else { return true }
     return false
@@ -46,10 +46,17 @@ extension VolumeCopier {
 extension ClusterVolume {
   /// The location to pass to `VolumeCopier.dispose`. `toTrash` is ignored for a host path or a volume with mount
   /// options, because the node keeps only metadata for those.
-  package func location(toTrash: Bool, now: Timestamp) -> DataLocation? {
+  /// - Parameter isExpendable: whether the data is a cache, or has arrived elsewhere without a loss.
+  package func location(toTrash: Bool, isExpendable: Bool = false, now: Timestamp) -> DataLocation? {
     var location = location
     if toTrash, !isPath, options.isEmpty { location?.trashed = VolumeCopy(self, deletedAt: now) }
+    location?.trashed?.isExpendable = isExpendable
     return location
+  }
+
+  /// The location of a record with a `disposal`. Superseded data has one only if its failover has lost nothing.
+  func locationToDispose(in view: StoreView, now: Timestamp) -> DataLocation? {
+    location(toTrash: disposal == .trash, isExpendable: superseded != nil || view.isCache(self), now: now)
   }
 }
 
@@ -61,7 +68,7 @@ extension DataLocation {
     case .gone: return []
     case .trashed:
       text =
-        "the earlier data of volume \(volume) is in the trash for up to 7 days; "
+        "the earlier data of volume \(volume) is in the trash for \(trashed?.isExpendable == true ? "up to " : "")7 days; "
         + "to get it back: warren volume undelete \(dataID) --replace"
     case .left(let reason):
       text =

@@ -16,7 +16,7 @@ package enum VolumeUndeleter {
       let silent = trash.notes.map { "; \($0)" }.joined()
       throw WarrenError(
         .notFound,
-        "the trash has no volume \(text.quoted)\(silent); it keeps data for 7 days, unless its disk runs short; "
+        "the trash has no volume \(text.quoted)\(silent); it keeps data for 7 days; "
           + "see: warren volume list --deleted")
     }
     var request = UndeleteRequest(copy, on: node, newName: newName, replaces: replaces)

@@ -4,9 +4,9 @@ import OCI
 
 /// Decides when to remove a built or loaded image that nothing refers to.
 ///
-/// Such an image cannot be pulled again, and may be waiting for its first deploy or for a `compose up` after a `compose
-/// down`. So it is removed immediately only if its tag has moved to another image, or if newer versions have pushed it
-/// out of the service's revision history.
+/// Any such image goes once its tag has moved to another image, or newer versions have pushed it out of its service's
+/// history. Otherwise one that a user has loaded or named stays until a prune, since its name would then fetch
+/// somebody else's image from a registry. What can be built, pulled or copied again gives way.
 struct ImageRetention {
   static let period = Duration.seconds(7 * 86_400)
   /// How long a never-used image is kept even on a node that is low on disk space. This gives a deploy time to build
@@ -33,10 +33,13 @@ struct ImageRetention {
     var expired: [NodeID: [String]] = [:]
     for record in view.images.sorted(on: \.id) where uses.user(of: record.id.rawValue) == nil {
       guard let since = record.unusedSince else { continue }
-      let isDue = now - since >= Self.period || record.isReplaced || isReplaced(record, in: view)
-      let yieldsSpace = !record.lastUser.isEmpty || now - since >= Self.periodBeforeFirstUse
-      for node in record.nodes.compactMap(view.node) {
-        if isDue || yieldsSpace && node.isShortOfSpace { expired[node.id, default: []].append(record.id.rawValue) }
+      let isOwn = record.origin != .registry && BuildName(record.id.rawValue) == nil
+      let isDue = record.isReplaced || isReplaced(record, in: view) || !isOwn && now - since >= Self.period
+      let nodes = record.nodes.compactMap(view.node)
+      let existsElsewhere = !isOwn || nodes.contains { $0.state == .ready && !$0.isShortOfSpace }
+      let yieldsSpace = existsElsewhere && (!record.lastUser.isEmpty || now - since >= Self.periodBeforeFirstUse)
+      for node in nodes where isDue || yieldsSpace && node.isShortOfSpace {
+        expired[node.id, default: []].append(record.id.rawValue)
       }
     }
     return expired

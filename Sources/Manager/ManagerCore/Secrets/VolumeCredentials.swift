@@ -12,7 +12,7 @@ extension SecretSealer {
     return stored
   }
 
-  func opened(_ options: VolumeOptions) throws -> VolumeOptions {
+  package func opened(_ options: VolumeOptions) throws -> VolumeOptions {
     options.sealed.isEmpty ? options : VolumeOptions(encoded: try keys().open(options.sealed, for: .volumeOptions))
   }
 

@@ -18,6 +18,31 @@ package struct MachineLoss: Sendable {
     self.request = request
   }
 
+  /// Throws if workers have data of their own or a standby, so that the operator has to say whether they are lost.
+  package static func requireNoWorkerWithData(in before: StoreView) throws(WarrenError) {
+    let homes = before.volumes.filter { !$0.isRetired && $0.mayHaveLocalData }.compactMap(\.nodeID)
+    let holders = Set(homes + before.standbyGroups.compactMap(\.standbyNode))
+    let workers = before.nodes.filter { !$0.holdsLog && holders.contains($0.id) }.map(\.id).sorted()
+    if workers.isEmpty { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "nothing was restored; the backup has data of workers that may be alive, and have newer data: "
+        + "\(workers.abridgedList); if any of them has survived, add --keep-workers; "
+        + "if all are lost or turned off for good, add --workers-lost")
+  }
+
+  /// Throws if the new machine would take over data whose standby has survived, and so get it from the backup.
+  package func requireNoReplacedStandby(in before: StoreView) throws(WarrenError) {
+    let replaced = [node.id, predecessor(in: before)?.id]
+    guard keepsWorkers, !isSurvivor(in: before) else { return }
+    let standbys = before.standbyGroups.filter { replaced.contains($0.primary) }.compactMap(\.standbyNode)
+    guard let worker = standbys.filter({ before.node($0)?.holdsLog == false }).min() else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "nothing was restored; worker \(worker) has a standby of the lost manager's data, newer than the backup; "
+        + "run this on \(worker), or here with --manager-only and a new --node-id, and then fail over")
+  }
+
   /// Whether the restore runs on a surviving worker of the cluster, which still has its data.
   private func isSurvivor(in before: StoreView) -> Bool { keepsWorkers && before.node(node.id)?.isManager == false }
 
@@ -48,10 +73,10 @@ package struct MachineLoss: Sendable {
       if task.isDone { view.rewrite(task) } else { view.remove(task) }
     }
     for record in view.volumes where record.nodeID.map(survivors.contains) == false {
-      // A volume is not lost if its standby is on the surviving machine. That copy is newer than any backup, and the
+      // A volume is not lost if its standby is on a surviving worker. That copy is newer than any backup, and the
       // volume can fail over to it.
       let standby = refounded.standbyGroup(of: refounded.outermost(record).id)?.standbyNode
-      if standby != node.id || !isSurvivor(in: before) { markLost(record, in: &view) }
+      if standby.map(survivors.contains) != true { markLost(record, in: &view) }
     }
     if let old = predecessor(in: before) { succeed(old, in: &view) }
     if view.volumes.contains(where: { $0.hold == .lost }) {
@@ -77,9 +102,7 @@ package struct MachineLoss: Sendable {
     if record.isRetired { return view.remove(record) }
     var record = record
     record.transfer = nil
-    // A task that was bound to the volume may have written to it after this state was saved.
-    let wasUsed = record.hasData || record.bindings > 0
-    if record.isPath || wasUsed && (record.options.isEmpty || record.hostPath != nil) {
+    if record.mayHaveLocalData {
       record.hold = .lost
       record.hasData = true
     } else {
@@ -132,6 +155,11 @@ package struct MachineLoss: Sendable {
       if !isTaken { view.rewrite(record) }
     }
   }
+}
+
+extension ClusterVolume {
+  /// A task that was bound to the volume may have written to it after the state was saved.
+  fileprivate var mayHaveLocalData: Bool { isPath || (hasData || bindings > 0) && !needsMount }
 }
 
 extension StoreView {

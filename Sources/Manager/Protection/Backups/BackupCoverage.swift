@@ -14,14 +14,15 @@ struct BackupCoverage {
     var inherited: BackupPolicy?
     /// Why the data is not backed up, or nil if it is.
     var exclusion: String?
-    /// Whether a service mounts the data writable.
-    var isWritten: Bool
+    /// Whether a service writes to the data, and no rule exempts it. A backup without such data has failed.
+    var isRequired: Bool
 
     func isIn(stack: String) -> Bool { stack.isEmpty || stacks.contains(stack) }
 
-    /// Names data that a backup has left out, and says how to include it.
-    var leftOutText: String {
-      "\(item.volume.backupName): \(exclusion ?? "no destination covers it; see: warren backup add --help")"
+    /// Why a backup has left the data out, and how to include it.
+    var leftOutReason: String {
+      let optOut = item.volume.backupCommand("--no-backup")
+      return exclusion ?? "no destination covers it; see 'warren backup add --help', or opt out: \(optOut)"
     }
   }
 
@@ -29,24 +30,31 @@ struct BackupCoverage {
   private struct Use {
     var service: String
     var writes: Bool
+    var node: NodeID
+    var isMeantToRun: Bool
     var ofMount: BackupPolicy?
     var ofService: BackupPolicy?
 
     var policy: BackupPolicy? { ofMount ?? ofService }
   }
 
+  /// The default directories of container engines. A node also knows its own data directory.
+  private static let engineStates = ["docker", "containerd", "containers", "warren"].map { "/var/lib/\($0)" }
+
   /// The volumes and paths, sorted by name. Volumes that have never had data are left out.
   private(set) var entries: [Entry] = []
 
   /// - Parameter node: limits the entries to this node; nil for all nodes.
   init(_ view: StoreView, on node: NodeID? = nil) {
-    let volumes = view.volumes.filter { $0.hasData && $0.disposal == nil && (node == nil || $0.nodeID == node) }
-    let uses = Self.uses(by: Set(volumes.compactMap(\.nodeID)).flatMap(view.tasks(onNode:)), in: view)
+    let all = view.volumes.filter { $0.hasData && $0.disposal == nil }
+    let shares = Set(all.filter(\.options.isShared).map(\.id))
+    let volumes = all.filter { node == nil || $0.nodeID == node || shares.contains($0.id) }
+    let local = Set(volumes.compactMap(\.nodeID)).flatMap(view.tasks(onNode:))
+    let ofShares = shares.isEmpty ? [] : view.tasks.filter { !shares.isDisjoint(with: $0.volumeIDs) }
+    let uses = Self.uses(by: local + ofShares, in: view)
     entries = volumes.sorted(on: \.backupName).map { Self.entry(of: $0, uses[$0.id] ?? [], in: view) }
-    for index in entries.indices where Self.mayBeOutdated(entries[index].item.volume, in: view) {
-      entries[index].exclusion =
-        entries[index].exclusion ?? "a node that has not answered since the restore may have newer data"
-    }
+      .filter { node == nil || $0.item.volume.nodeID == node }
+    excludeParts(in: view)
     assignGroups(in: view)
   }
 
@@ -64,12 +72,12 @@ struct BackupCoverage {
     entries.filter { $0.exclusion == nil && $0.isIn(stack: destination.stack) }
   }
 
-  /// The data that services write to, that has not opted out, and that a backup of `saved` does not contain.
+  /// The required data that a backup of `saved` does not contain.
   func leftOut(by saved: [BackupPlan.Item]) -> [Entry] {
-    let settled = optedOut.union(saved.map(\.volume.id))
+    let ids = Set(saved.map(\.volume.id))
     return entries.filter { entry in
       let volume = entry.item.volume
-      return entry.isWritten && !settled.contains(volume.id) && !saved.contains { volume.isInside($0.volume) }
+      return entry.isRequired && !ids.contains(volume.id) && !saved.contains { volume.isInside($0.volume) }
     }
   }
 
@@ -82,12 +90,15 @@ struct BackupCoverage {
     var uses: [VolumeID: [Use]] = [:]
     for task in tasks.sorted(by: { ($0.serviceName, $0.id) < ($1.serviceName, $1.id) }) where !task.isOneOff {
       // Count ended tasks of the current revision too, because a job has only ended tasks between its runs.
-      guard let service = view.service(task.serviceID),
+      guard let service = view.service(task.serviceID), let node = task.nodeID,
         task.revision == service.revision || !task.status.state.isTerminal
       else { continue }
       for binding in task.allVolumes(imageVolumes: task.status.anonymousVolumes) + task.paths {
+        let isReadOnlyMount = binding.options.boundPath == nil && binding.options.mountOptions.contains("ro")
         var use = Use(
-          service: service.spec.name, writes: task.spec.container.mount(at: binding.target)?.readOnly != true,
+          service: service.spec.name,
+          writes: task.spec.container.mount(at: binding.target)?.readOnly != true && !isReadOnlyMount,
+          node: node, isMeantToRun: task.isMeantToRun,
           ofMount: service.spec.backups[binding.target.normalisedPath]?.ifItHasMethod,
           ofService: service.spec.backups[BackupPolicy.everyTarget]?.ifItHasMethod)
         if binding.isAnonymous, service.spec.isDisposable { use.ofMount = BackupPolicy(.off) }
@@ -99,9 +110,10 @@ struct BackupCoverage {
 
   /// The use whose policy applies. A use that asks for a backup, even by default, comes first, so that a sidecar cannot
   /// disable a database's backup. Then a mount's policy takes precedence over a service's policy, and then the safest
-  /// method wins.
+  /// method wins. The default of an implicit backup outranks only another service's `backup: false` for all its data.
   private static func deciding(_ uses: [Use], of volume: ClusterVolume) -> Use? {
-    let asking = uses.filter { $0.policy == nil ? volume.kind != .absolutePath : $0.policy?.method != .off }
+    let asksByDefault = volume.kind != .absolutePath && !volume.needsMount
+    let asking = uses.filter { $0.policy == nil ? asksByDefault : $0.policy?.method != .off }
     let order: [BackupPolicy.Method?] = [.command, .copy, nil, .live, .off]
     let rank = { (use: Use) in
       (use.ofMount == nil ? 1 : 0, order.firstIndex(of: use.policy?.method) ?? 0, use.writes ? 0 : 1)
@@ -119,53 +131,113 @@ struct BackupCoverage {
     var item = BackupPlan.Item(volume, policy: policy ?? BackupPolicy(.copy))
     item.stack = stacks.first ?? ""
     item.group = volume.id.rawValue
+    item.isImplicit = policy == nil && (volume.kind == .absolutePath || volume.needsMount)
     if volume.backup == nil, policy?.method == .command { item.service = use?.service ?? "" }
-    let exclusion = exclusion(of: volume, policy, in: view)
+    if volume.options.isShared, volume.nodeID == nil {
+      // A network volume is saved by a node that has mounted it, and so can reach it. A command needs its own service.
+      let known = uses.filter { view.node($0.node) != nil && ["", $0.service].contains(item.service) }
+      let rank = { (use: Use) in (use.isMeantToRun ? 0 : 1, use.writes ? 0 : 1, use.node) }
+      item.volume.nodeID = known.min { rank($0) < rank($1) }?.node
+    }
+    let isWritten = uses.contains(where: \.writes)
+    let exemption = exemption(
+      of: item, policy, isWritten: isWritten || hasWriterWithoutTask(volume, in: view), in: view)
     return Entry(
-      item: item, stacks: Set(stacks), inherited: inherited, exclusion: exclusion,
-      isWritten: uses.contains(where: \.writes))
+      item: item, stacks: Set(stacks), inherited: inherited, exclusion: exemption ?? obstacle(to: item, uses, in: view),
+      isRequired: isWritten && exemption == nil)
   }
 
-  private static func exclusion(of volume: ClusterVolume, _ policy: BackupPolicy?, in view: StoreView) -> String? {
+  /// Whether a path belongs to a service that is scaled to zero, or to a stack that is down. Readers have no keys.
+  private static func hasWriterWithoutTask(_ volume: ClusterVolume, in view: StoreView) -> Bool {
+    volume.lastUsers.contains { user in
+      view.service(named: user.service)?.spec.task.writtenPaths.contains(volume.path)
+        ?? (!user.stack.isEmpty && volume.keys?.isEmpty == false)
+    }
+  }
+
+  /// Why the data needs no backup.
+  private static func exemption(
+    of item: BackupPlan.Item, _ policy: BackupPolicy?, isWritten: Bool, in view: StoreView
+  ) -> String? {
+    let volume = item.volume
     if policy?.method == .off { return "it has opted out" }
     if volume.kind == .superseded, policy == nil { return "it was superseded by a failover" }
     if let obstacle = volume.obstacleToBackups { return obstacle }
-    if volume.hold == .lost || volume.nodeID == nil { return "its data is on no node" }
-    if policy?.method ?? volume.backupMethod == .copy, hasSpreadWriters(volume, in: view) {
-      return
-        "its writers run on several nodes, so no copy is of one moment; "
-        + "to save it anyway: warren volume update \(volume.backupName.shellWord) --backup-live"
+    if !isWritten, item.isImplicit || volume.options.isShared && volume.nodeID == nil {
+      return "no service writes to it"
     }
-    guard volume.kind == .absolutePath, policy == nil else { return nil }
-    let outer = view.outermost(volume)
-    if outer.id != volume.id { return "it is a part of \(outer.backupName), and has no backup of its own" }
-    return "it is an absolute path; cover it with 'warren volume update \(volume.backupName.shellWord) --backup'"
+    if volume.hold == .lost || volume.nodeID == nil { return "its data is on no node" }
+    guard item.isImplicit, volume.isPath else { return nil }
+    // One of Docker's volumes is a service's data, although the engine keeps it.
+    if engineStates.contains(where: volume.path.overlaps), !volume.path.hasPrefix("/var/lib/docker/volumes/") {
+      return "it holds the state of a container engine"
+    }
+    let repositories = view.backupDestinations.map(\.repository).filter { $0.hasPrefix("/") }
+    return repositories.contains { $0.normalisedPath.isWithin(volume.path) } ? "it holds a backup repository" : nil
   }
 
-  static func hasSpreadWriters(_ volume: ClusterVolume, in view: StoreView) -> Bool {
-    (volume.shared?.spreadUsers ?? []).compactMap(view.service(named:)).contains { service in
+  /// Why the data cannot be saved, although it needs a backup.
+  private static func obstacle(to item: BackupPlan.Item, _ uses: [Use], in view: StoreView) -> String? {
+    let volume = item.volume
+    if item.policy.method == .copy, hasSpreadWriters(volume, uses, in: view) {
+      return "its writers run on several nodes, so no copy is of one moment; \(volume.backupChoices(withCopy: false))"
+    }
+    if item.isOptional, let node = volume.nodeID.flatMap(view.node), node.description.featureLevel < .release09 {
+      return "node \(node.id) runs an older release, which does not save such data; upgrade it"
+    }
+    guard mayBeOutdated(volume, in: view) else { return nil }
+    return "a node that has not answered since the restore may have newer data"
+  }
+
+  private static func hasSpreadWriters(_ volume: ClusterVolume, _ uses: [Use], in view: StoreView) -> Bool {
+    if volume.options.isShared { return Set(uses.filter { $0.writes && $0.isMeantToRun }.map(\.node)).count > 1 }
+    return (volume.shared?.spreadUsers ?? []).compactMap(view.service(named:)).contains { service in
       service.spec.task.container.mounts.contains {
         !$0.readOnly && ($0.dataPath ?? $0.source) == (volume.isPath ? volume.path : volume.name)
       }
     }
   }
 
-  /// Groups the data that must be copied at the same moment. A group is named after its first member.
+  /// Excludes an implicit path whose files are saved with a directory around it. An implicit directory does not count:
+  /// if it grows too large, a database inside it must still be saved.
+  private mutating func excludeParts(in view: StoreView) {
+    let outers = entries.filter { $0.exclusion == nil && !$0.item.isImplicit && $0.item.policy.method != .command }
+    for (index, entry) in entries.enumerated() where entry.item.isImplicit && entry.exclusion == nil {
+      let outer = outers.first { outer in
+        entry.item.volume.isInside(outer.item.volume)
+          && view.backupDestinations.allSatisfy { outer.isIn(stack: $0.stack) || !entry.isIn(stack: $0.stack) }
+      }
+      entries[index].exclusion = outer.map { "it is saved as a part of \($0.item.volume.backupName)" }
+    }
+  }
+
+  /// Groups the data that must be copied at the same moment. An optional item is a group of its own, and joins the
+  /// groups of its services' other data into a moment.
   private mutating func assignGroups(in view: StoreView) {
     var records = view.volumes.indexed(by: \.id)
     // Use the policies just computed, because the stored `inheritedBackup` may be out of date.
     for entry in entries { records[entry.item.volume.id]?.inheritedBackup = entry.inherited }
-    lazy var graph = DataGraph(services: view.services, records: Array(records.values), nodes: view.nodes)
-    var groups: [VolumeID: String] = [:]
-    for index in entries.indices where entries[index].exclusion == nil && entries[index].item.policy.method == .copy {
-      let volume = entries[index].item.volume
-      if let group = groups[volume.id] {
-        entries[index].item.group = group
-        continue
-      }
+    let copied = entries.indices.filter { entries[$0].exclusion == nil && entries[$0].item.policy.method == .copy }
+    let optional = copied.filter { entries[$0].item.isOptional }
+    assign(\.group, to: copied.filter { !entries[$0].item.isOptional }, records, in: view)
+    if optional.isEmpty { return }
+    for index in optional { records[entries[index].item.volume.id]?.inheritedBackup = BackupPolicy(.copy) }
+    assign(\.moment, to: copied.filter { !entries[$0].item.volume.options.isShared }, records, in: view)
+  }
+
+  /// Gives the entries of each moment in the graph of `records` the id of its first member.
+  private mutating func assign(
+    _ key: WritableKeyPath<BackupPlan.Item, String>, to indices: [Int], _ records: [VolumeID: ClusterVolume],
+    in view: StoreView
+  ) {
+    if indices.isEmpty { return }
+    let graph = DataGraph(services: view.services, records: Array(records.values), nodes: view.nodes)
+    var names: [VolumeID: String] = [:]
+    for volume in indices.map({ entries[$0].item.volume }) where names[volume.id] == nil {
       for member in graph.sameMoment(as: [volume]).records where member.nodeID == volume.nodeID {
-        groups[member.id] = volume.id.rawValue
+        names[member.id] = names[member.id] ?? volume.id.rawValue
       }
     }
+    for index in indices { entries[index].item[keyPath: key] = names[entries[index].item.volume.id] ?? "" }
   }
 }

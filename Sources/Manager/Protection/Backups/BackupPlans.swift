@@ -56,6 +56,8 @@ package enum BackupPlans {
       item.volume.meta = Meta(version: 0, createdAt: item.volume.meta.createdAt, updatedAt: .epoch)
       item.volume.bindings = 0
       item.volume.usedAt = nil
+      // The node mounts the volume itself. If the credentials cannot be decrypted, only that mount fails.
+      item.volume.options = (try? sealer.opened(item.volume.options)) ?? item.volume.options
       return item
     }
     return plan
@@ -70,17 +72,21 @@ extension Cluster {
 extension ClusterVolume {
   /// Why the volume cannot be backed up under any policy.
   package var obstacleToBackups: String? {
-    options.isEmpty || hostPath != nil ? nil : "it is a mount of type \(options.type); back up its source"
+    needsMount && ["tmpfs", "ramfs"].contains(options.type) ? "it is kept in memory" : nil
   }
 }
 
 extension StoreChange {
-  /// Whether the change may alter what is backed up. Task changes can also have that effect, but are detected by
-  /// polling instead.
+  /// Whether the change may alter what is backed up. Other changes of tasks can have that effect on their own
+  /// node, but are detected by polling instead.
   package var affectsBackups: Bool {
     switch self {
     case .backupDestination, .volume: true
     case .cluster(let old, let new): old?.dataRecovery != new?.dataRecovery
+    case .node(let old, let new): old?.description.featureLevel != new?.description.featureLevel
+    case .task(let old, let new):
+      (new ?? old)?.volumes.contains(where: \.options.isShared) == true
+        && (old?.nodeID, old?.isMeantToRun) != (new?.nodeID, new?.isMeantToRun)
     case .service(let old, let new):
       old?.spec.backups ?? [:] != new?.spec.backups ?? [:]
         || old?.spec.isDisposable ?? false != new?.spec.isDisposable ?? false

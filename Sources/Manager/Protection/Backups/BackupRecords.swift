@@ -14,7 +14,7 @@ package enum BackupRecords {
     guard isUsed else { return }
     let coverage = BackupCoverage(view)
     for entry in coverage.entries where entry.inherited != entry.item.volume.inheritedBackup {
-      var volume = entry.item.volume
+      guard var volume = view.volume(entry.item.volume.id) else { continue }
       volume.inheritedBackup = entry.inherited
       try transaction.put(volume)
     }
@@ -40,6 +40,7 @@ package enum BackupRecords {
     record.error = reported.error.clipped(toBytes: 2048)
     record.isIncomplete = reported.isIncomplete
     record.failures = reported.failures
+    record.exclusion = reported.exclusion.clipped(toBytes: 512)
     let volume = record.error.isEmpty ? nil : transaction.view.volume(VolumeID(record.subject))
     record.title = record.error.isEmpty ? "" : title(of: record, volume: volume, in: transaction.view)
     record.stack = volume?.lastUsers.last?.stack ?? ""

@@ -52,8 +52,7 @@ package struct BackupRepository: Sendable {
       record.snapshotID = saved.id
       record.sizeBytes = saved.sizeBytes
       record.sharesDisk = restic.sharesDisk(with: context.dataDirectory)
-      let leftOut = BackupCoverage(context.store.view).leftOut(at: destination).map(\.item.volume.backupName)
-      record.warning = leftOut.isEmpty ? "" : "backup \(destination.name) leaves out \(leftOut.abridgedList)"
+      record.warning = ""
     }
     return images.filter { !$0.error.isEmpty } + [state]
   }

@@ -12,8 +12,8 @@ package struct BackupRun: Sendable {
   let includesState: Bool
   /// Whether to reread files that look unchanged, so that data lost from the repository is saved again.
   var rereadsAll = false
-  /// The writable data of the selection that no run saves, each with the reason. Only one run of a selection has it.
-  package private(set) var leftOut: [String] = []
+  /// The required data of the selection that no run saves. Only one run of a selection has it, and fails it.
+  private(set) var leftOut: [BackupCoverage.Entry] = []
 
   /// Selects what to back up. An empty argument means all. Naming a volume also selects those saved together with it.
   /// - Throws: when no destination covers the selection.
@@ -24,8 +24,8 @@ package struct BackupRun: Sendable {
     let chosen = coverage.entries.filter { $0.isIn(stack: stack) && (id == nil || $0.item.volume.id == id) }
     if !stack.isEmpty, chosen.isEmpty { _ = try view.findStack(stack) }
     var runs = destinations.compactMap { destination -> BackupRun? in
-      let groups = Set(chosen.filter { $0.isIn(stack: destination.stack) }.map(\.item.group))
-      let items = coverage.covered(by: destination).map(\.item).filter { groups.contains($0.group) }
+      let moments = Set(chosen.filter { $0.isIn(stack: destination.stack) }.map(\.item.momentOrGroup))
+      let items = coverage.covered(by: destination).map(\.item).filter { moments.contains($0.momentOrGroup) }
       let includesState = id == nil && (stack.isEmpty || ["", stack].contains(destination.stack))
       guard includesState || !items.isEmpty else { return nil }
       return BackupRun(destination: destination, items: items, includesState: includesState)
@@ -33,8 +33,7 @@ package struct BackupRun: Sendable {
     if id == nil, let index = runs.firstIndex(where: \.includesState) {
       // Naming a destination limits the selection to its stack.
       let scope = stack.isEmpty && !destination.isEmpty ? runs[index].destination.stack : stack
-      let unsaved = coverage.leftOut(by: runs.flatMap(\.items)).filter { $0.isIn(stack: scope) }
-      runs[index].leftOut = unsaved.map(\.leftOutText)
+      runs[index].leftOut = coverage.leftOut(by: runs.flatMap(\.items)).filter { $0.isIn(stack: scope) }
     }
     if !runs.isEmpty { return runs }
     let uncovered = "no destination covers it; see: warren backup list"
@@ -43,11 +42,11 @@ package struct BackupRun: Sendable {
   }
 
   /// Runs the backup on all nodes in parallel, and reports one result for each item and one for the state.
-  /// - Returns: whether everything was saved.
+  /// - Returns: the subjects that have failed.
   @discardableResult
-  package func perform(_ context: BackupContext, report: @escaping BackupContext.Report) async throws -> Bool {
+  package func perform(_ context: BackupContext, report: @escaping BackupContext.Report) async throws -> Set<String> {
     try await context.store.update { try BackupRecords.alignBackups(in: &$0) }
-    let isWhole = NIOLockedValueBox(true)
+    let failed = NIOLockedValueBox<Set<String>>([])
     let note: BackupContext.Report = { reported in
       var progress = reported
       if !rereadsAll, progress.result?.error.isEmpty == true,
@@ -55,8 +54,15 @@ package struct BackupRun: Sendable {
       {
         progress.result?.fail("it was uploaded, but \(damage.error)")
       }
-      if progress.result?.error.isEmpty == false { isWhole.withLockedValue { $0 = false } }
+      if let result = progress.result, !result.error.isEmpty {
+        failed.withLockedValue { _ = $0.insert(result.subject) }
+      }
       try await report(progress)
+    }
+    for entry in leftOut where !rereadsAll {
+      var result = BackupRecord(entry.item.volume.id.rawValue, at: destination.id)
+      result.fail(entry.leftOutReason)
+      try await note(BackupProgress(entry.item.volume.backupName, result: result))
     }
     try await withThrowingDiscardingTaskGroup { group in
       for case (let node?, let items) in Dictionary(grouping: items, by: \.volume.nodeID) {
@@ -71,7 +77,7 @@ package struct BackupRun: Sendable {
     if !rereadsAll, let damage = context.store.view.damageResult(at: destination) {
       try await note(BackupProgress("repository", result: damage))
     }
-    return isWhole.withLockedValue { $0 }
+    return failed.withLockedValue { $0 }
   }
 
   private func save(

@@ -20,7 +20,7 @@ package struct BackupStatus {
     package var state = State.ok
     package var reason = ""
     package var since = Timestamp.epoch
-    /// Whether a service writes to the data, and it is excluded without having opted out.
+    /// Whether the data needs a backup, and cannot get one.
     var isLeftOut = false
   }
 
@@ -49,12 +49,10 @@ package struct BackupStatus {
       let volume = covered.item.volume
       let record = view.backupRecord(volume.id.rawValue, at: destination.id)
       var entry = Entry(name: volume.backupName, record: record, item: covered.item, stack: covered.item.stack)
-      if let exclusion = covered.exclusion {
-        entry.state = .excluded
-        entry.reason = exclusion
-        entry.isLeftOut = leftOut.contains(volume.id)
-      }
-      entries.append(entry.state == .excluded ? entry : judged(entry, timing, view))
+      entry.reason = covered.exclusion ?? record.exclusion
+      entry.isLeftOut = leftOut.contains(volume.id)
+      if !entry.reason.isEmpty { entry.state = entry.isLeftOut ? .failed : .excluded }
+      entries.append(entry.reason.isEmpty ? judged(entry, timing, view) : entry)
     }
     for record in view.backupRecords.filter({ $0.destinationID == destination.id }).sorted(on: \.subject) {
       if let name = record.imageName { entries.append(judged(Entry(name: name, record: record), timing, view)) }
@@ -62,6 +60,14 @@ package struct BackupStatus {
       let stack = String(record.subject.dropFirst(BackupRecord.drillPrefix.count))
       drills.append(judged(Entry(name: stack, record: record, stack: stack), nil, view))
     }
+  }
+
+  /// The data that needs a backup, and that no destination saves. Empty if there is no destination.
+  package static func leftOut(in view: StoreView) -> [(item: BackupPlan.Item, reason: String)] {
+    if view.backupDestinations.isEmpty { return [] }
+    let coverage = BackupCoverage(view)
+    let saved = view.backupDestinations.flatMap(coverage.covered).map(\.item)
+    return coverage.leftOut(by: saved).map { ($0.item, $0.leftOutReason) }
   }
 
   private func judged(_ entry: Entry, _ timing: BackupTiming?, _ view: StoreView) -> Entry {

@@ -10,18 +10,19 @@ package enum ProtectionGaps {
   private static let addBackup = "warren backup add NAME REPOSITORY --password-file FILE"
 
   package static func find(in view: StoreView) -> [Warren_V1_ProtectionGap] {
-    let coverage = BackupCoverage(view)
-    let kinds = [backups(coverage, in: view), paths(coverage, in: view), alerts(in: view)]
-    return kinds.flatMap { $0.prefix(mostOfKind) }
+    [backups(BackupCoverage(view), in: view), alerts(in: view)].flatMap { $0.prefix(mostOfKind) }
   }
 
   private static func backups(_ coverage: BackupCoverage, in view: StoreView) -> [Warren_V1_ProtectionGap] {
     var uncovered: [String] = []
     var unsaved: [String] = []
     var local: [String: [String]] = [:]
-    for entry in coverage.entries where entry.exclusion == nil {
+    for entry in coverage.entries where entry.exclusion == nil || entry.isRequired && view.backupDestinations.isEmpty {
       let volume = entry.item.volume
       let destinations = view.backupDestinations.filter { entry.isIn(stack: $0.stack) }.sorted(on: \.name)
+      if destinations.contains(where: { !view.backupRecord(volume.id.rawValue, at: $0.id).exclusion.isEmpty }) {
+        continue
+      }
       let isLocal = destinations.allSatisfy { destination in
         let own = view.backupRecord(volume.id.rawValue, at: destination.id)
         return (own.succeededAt == nil ? view.backupRecord(BackupRecord.state, at: destination.id) : own).sharesDisk
@@ -45,24 +46,6 @@ package enum ProtectionGaps {
       gaps.append(gap("backup-on-same-disk", name, summary, "\(addBackup), with a repository elsewhere"))
     }
     return gaps
-  }
-
-  private static func paths(_ coverage: BackupCoverage, in view: StoreView) -> [Warren_V1_ProtectionGap] {
-    let saved = coverage.entries.filter { $0.exclusion == nil }.map(\.item.volume)
-    return coverage.entries.compactMap { entry in
-      let record = entry.item.volume
-      let isSpread = BackupCoverage.hasSpreadWriters(record, in: view)
-      let policy = record.backup ?? entry.inherited
-      guard record.kind == .absolutePath, policy == nil || isSpread && policy?.method == .copy,
-        !saved.contains(where: record.isInside)
-      else { return nil }
-      let users = record.lastUsers.compactMap { view.service(named: $0.service) }
-      guard let writer = users.first(where: { $0.spec.task.writtenPaths.contains(record.path) }) else { return nil }
-      let summary = "no backup covers \(record.placeText), which \(writer.spec.name) writes to"
-      let option = isSpread ? "--backup-live" : "--backup"
-      let command = "warren volume update \(record.backupName.shellWord) \(option), or --no-backup"
-      return gap("path-not-backed-up", record.backupName, summary, command)
-    }
   }
 
   private static func alerts(in view: StoreView) -> [Warren_V1_ProtectionGap] {

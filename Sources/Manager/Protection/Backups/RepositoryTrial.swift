@@ -48,8 +48,8 @@ package struct RepositoryTrial: Sendable {
   /// links and directories that are added later.
   private static func requireOutsideData(_ destination: BackupDestination, in view: StoreView) throws {
     guard destination.repository.hasPrefix("/") else { return }
-    let copied = BackupCoverage(view).covered(by: destination).filter { $0.item.policy.method != .command }
-    let paths = copied.compactMap(\.item.volume.hostPath)
+    let copied = BackupCoverage(view).covered(by: destination).map(\.item)
+    let paths = copied.filter { $0.policy.method != .command && !$0.isImplicit }.compactMap(\.volume.hostPath)
     guard let path = paths.first(where: destination.repository.normalisedPath.isWithin) else { return }
     throw WarrenError(
       .invalidArgument, "\(destination.repository) is inside \(path), which it would back up; choose another directory")

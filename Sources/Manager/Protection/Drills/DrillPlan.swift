@@ -65,7 +65,13 @@ struct DrillPlan: Sendable {
     self.name = name
     self.view = view
     isRehearsal = false
-    let covered = BackupCoverage(view).covered(by: destination).map(\.item.volume)
+    let items = BackupCoverage(view).covered(by: destination).map(\.item)
+    // Implicit data starts empty if it has no snapshot, or if it would hide the backup of a path inside it.
+    let covered = items.filter { item in
+      !item.isImplicit
+        || listing.snapshots.contains { $0.volumeID == item.volume.id && !$0.isIncomplete }
+          && !items.contains { $0.volume.id != item.volume.id && $0.volume.isInside(item.volume) }
+    }.map(\.volume)
     let originals = view.services(ofStack: stack).filter { !$0.deleting }
     let resolver = MountResolver(view)
     let mounted = originals.flatMap(resolver.data).map(\.record)

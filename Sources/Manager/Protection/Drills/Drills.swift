@@ -8,7 +8,10 @@ package enum Drills {
   /// The sorted names of the deployed stacks whose data is backed up to the destination.
   static func stacks(at destination: BackupDestination, _ coverage: BackupCoverage, in view: StoreView) -> [String] {
     let deployed = Set(view.services.filter { !$0.deleting }.compactMap(\.spec.stack))
-    return deployed.intersection(coverage.covered(by: destination).flatMap(\.stacks)).sorted()
+    let saved = coverage.covered(by: destination).filter { entry in
+      !entry.item.isImplicit || view.backupRecord(entry.item.volume.id.rawValue, at: destination.id).succeededAt != nil
+    }
+    return deployed.intersection(saved.flatMap(\.stacks)).sorted()
   }
 
   /// - Parameters:

@@ -41,6 +41,15 @@ package enum AutomaticFailover {
       ?? FailoverRoom.shortage(of: group, in: view, now: now)?.text
   }
 
+  /// Why the failover may not lose writes. Nil if it may, or would lose none.
+  static func obstacle(toLossIn group: StandbyGroup, with reading: ReplicaReading?, in view: StoreView) -> String? {
+    if view.volumes(of: group).needNoCopy || reading?.isFinal(in: group, view) == true { return nil }
+    if view.node(group.primary)?.isRebooting == true {
+      return "its node is rebooting, and has writes that the standby lacks"
+    }
+    return group.policy.failover == .auto ? nil : "that would lose writes, which only a command accepts"
+  }
+
   /// - Throws: `failedPrecondition` if only an operator may accept the copy.
   static func request(of plan: FailoverPlan, with reading: ReplicaReading?) throws(WarrenError) -> FailoverRequest {
     if let reading, !plan.copied.isEmpty, !plan.group.isReady(reading.replica) {
@@ -69,6 +78,7 @@ package enum AutomaticFailover {
     if let obstacle = obstacleToServing(group, in: transaction.view, now: now) { return obstacle }
     var reading = replica.map { ReplicaReading($0, askedAt: now) }
     reading?.takesWrites = takesWrites
+    if let obstacle = Self.obstacle(toLossIn: group, with: reading, in: transaction.view) { return obstacle }
     let obstacle = Promotion.obstacle(in: reading?.state(at: now), group.leaseTerms, maxLoss: group.policy.maxLoss)
     if let obstacle { return "\(obstacle)" }
     do {

@@ -44,7 +44,7 @@ package struct FailoverLoop: Sendable {
         && store.view.node($0.primary)?.isRebooting == true
     }
     for group in leaving { try? await noteShutdown(of: group) }
-    let groups = store.view.groupsWithoutPrimary.filter { $0.policy.failover == .auto }
+    let groups = store.view.groupsWithoutPrimary.filter(\.policy.failover.hasFence)
     obstacles.withLockedValue { $0 = $0.filter { groups.map(\.id).contains($0.key) } }
     await withDiscardingTaskGroup { tasks in
       for group in groups {
@@ -79,7 +79,9 @@ package struct FailoverLoop: Sendable {
       let reading = try await context.readReplica(of: group)
       var replica = reading?.state(at: store.now())
       replica?.isFinal = reading?.isFinal(in: group, view) == true
-      if let obstacle = await leaseObstacle(group, replica) { return "\(obstacle)" }
+      let wait = await leaseObstacle(group, replica)
+      if let obstacle = AutomaticFailover.obstacle(toLossIn: group, with: reading, in: view) { return obstacle }
+      if let wait { return "\(wait)" }
       let request = try AutomaticFailover.request(of: plan, with: reading)
       guard !request.isSwitchover, let name = plan.volumes.first?.name else { return nil }
       try await context.update { transaction in

@@ -19,6 +19,9 @@ package struct FailoverPlan: Sendable {
   /// How much two readings of the same copy's timestamp may differ, given network delay and the leaders' clock skew.
   private static let timeTolerance = Duration.seconds(5)
 
+  /// How long a node is silent before it is stored as down.
+  private static let silenceBeforeDown = Duration.seconds(10)
+
   /// - Throws: `failedPrecondition` saying why the standby cannot take over.
   package init(_ group: StandbyGroup, in view: StoreView) throws(WarrenError) {
     if let obstacle = Self.obstacle(to: group, in: view) { throw Self.refusal(view.volumes(of: group), obstacle) }
@@ -102,7 +105,20 @@ package struct FailoverPlan: Sendable {
     request.dataTime = reading.dataTime
     request.emptyVolumes = copied.filter { !reading.replica.dataIDs.contains($0.dataID) }.map(\.name)
     request.isLossless = request.emptyVolumes.isEmpty && (copied.isEmpty || reading.isFinal(in: group, view))
+    if let primary = view.node(group.primary), primary.state == .down, let downAt = primary.downAt {
+      request.lastSeenAt = max(downAt + Self.silenceBeforeDown * -1, reading.heardPrimaryAt ?? .epoch, reading.dataTime)
+    }
     return request
+  }
+
+  /// Why only an operator who knows that the primary's machine is off may fail over; nil if its writers have stopped,
+  /// or will stop by themselves.
+  package func refusalUnlessOff(with reading: ReplicaReading?) -> WarrenError? {
+    if view.isReady(group.primary) { return nil }
+    if let reading, reading.isFenced(in: group) || reading.isFinal(in: group, view) { return nil }
+    return refusal(
+      "it has no fence, so node \(group.primary) may still take writes; "
+        + "turn that machine off, then run the command with --machine-is-off")
   }
 
   /// - Returns: the request, with the time up to which the standby has all writes now.

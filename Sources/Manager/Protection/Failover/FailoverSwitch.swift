@@ -41,15 +41,21 @@ struct FailoverSwitch {
       }
       findings += describe(data, after: request)
       if let dataTime {
-        findings += try supersede(data.old, dataTime: dataTime, isLossless: isLossless, in: &transaction)
-      } else if let location = data.old.location(toTrash: true, now: now) {
+        findings += try supersede(data.old, dataTime: dataTime, after: request, in: &transaction)
+      } else if let location = data.old.location(toTrash: true, isExpendable: true, now: now) {
         replaced.append(location)
       }
     }
     if dataTime != nil { try orphanUsers(of: promoted.map(\.old) + shared, in: &transaction) }
     let failover = StandbyGroup.Failover(
       at: now, from: group.primary, to: target, dataTime: isLossless ? nil : dataTime)
-    try StandbyGroups.swapRoles(of: group.id, to: target, after: failover, in: &transaction)
+    let soundAt = self.promoted.first?.soundAt
+    try StandbyGroups.swapRoles(of: group.id, to: target, after: failover, trashing: soundAt, in: &transaction)
+    if let soundAt, let first = promoted.first {
+      let way = StandbyGroup.commandsToSoundCopy(of: promoted.map(\.old))
+      let text = "the last sound copy, of \(soundAt.inWholeSeconds), is in the trash; to return to it: \(way)"
+      findings.append(first.record.finding(.kept, text))
+    }
     for record in promoted.map(\.record) {
       findings += VolumeUsage.conflicts(ofUsersOf: record.id, in: transaction.view).map {
         record.finding(.dataLeftBehind, $0)
@@ -153,8 +159,9 @@ struct FailoverSwitch {
   /// so deploys, prunes and stack deletions leave the data alone. If the standby had all of that data, it goes to the
   /// trash when its node is back, and a path is only left behind, as after a switchover.
   private func supersede(
-    _ old: ClusterVolume, dataTime: Timestamp, isLossless: Bool, in transaction: inout StoreTransaction
+    _ old: ClusterVolume, dataTime: Timestamp, after request: FailoverRequest?, in transaction: inout StoreTransaction
   ) throws -> [Finding] {
+    let isLossless = request?.isLossless == true
     if isLossless, old.isPath { return [] }
     let prefix = "\(old.name.prefix(160))-superseded-"
     var number = group.epoch
@@ -167,6 +174,7 @@ struct FailoverSwitch {
     record.hasData = true
     record.usedAt = old.usedAt
     record.superseded = ClusterVolume.Superseded(volume: old.name, at: now, dataTime: dataTime)
+    record.superseded?.lastSeenAt = request?.lastSeenAt
     if isLossless { record.disposal = .trash }
     try transaction.put(record)
     if isLossless { return [] }

@@ -21,6 +21,13 @@ package actor LeaderGrantor {
   }
 
   package func answer(_ requests: [LeaseRequest], of node: NodeID) async throws -> [LeaseAnswer] {
+    var paused: Set<String> = []
+    for case .pause(let id, let daemon) in requests {
+      let isPaused = try await store.update {
+        try StandbyGroups.pause(StandbyGroupID(id), for: daemon, on: node, in: &$0)
+      }
+      if isPaused { paused.insert(id) }
+    }
     try await confirmLeadership()
     // No `await` may follow. This guarantees that once `status` sees a promotion in the store, it also sees every lease
     // that was granted before the promotion.
@@ -28,6 +35,7 @@ package actor LeaderGrantor {
     return requests.map { request in
       switch request {
       case .release(let task, let data): return Self.release(data, of: task, on: node, in: view)
+      case .pause(let id, _): return paused.contains(id) ? .granted : .refused
       case .lease(let id, let epoch):
         guard let group = view.standbyGroups[StandbyGroupID(id)] else { return .refused }
         return grantors[group.id, default: LeaseGrantor(.leader)].answer(

@@ -55,9 +55,10 @@ package struct LeaderLeases: Sendable {
       managers: view.nodes.filter(\.holdsLog).map(\.description.lastAbsence))
     // A node that is stored as down has had no session with an earlier leader either.
     let downFor = leader.hasHeardPrimary ? nil : view.node(group.primary)?.downAt.map { now - $0 }
-    return powerCut.timeWithoutWrites(
-      since: now + copyAge * -1, standbySilence: standby.silence, leaderSilence: max(leader.silence, downFor ?? .zero),
-      now: now)
+    let leaderSilence = max(leader.silence, downFor ?? .zero)
+    let off = powerCut.timeWithoutWrites(
+      since: now + copyAge * -1, standbySilence: standby.silence, leaderSilence: leaderSilence, now: now)
+    return max(off, group.rebootWait(silentFor: min(standby.silence, leaderSilence)))
   }
 
   /// Waits until both the leader and the standby's node refuse new leases for the group, and old leases have expired.

@@ -133,7 +133,7 @@ package struct BackupRestorer {
     }
     var fetch = SnapshotFetch(.backup(snapshot, try sources.access(destination)), into: volume)
     // Lost data is restored without confirmation, so it must not overwrite newer files on a disk that survived.
-    fetch.requiresEmptyPath = request.scope == .lost
+    fetch.requiresEmptyPath = request.scope == .lost || item.isOnlyIfMissing
     fetch.isPartial = request.isPartial
     if !request.newName.isEmpty { fetch.fileName = snapshot.top }
     // A failover may have moved this file into a volume after the snapshot was taken, so name the file explicitly.

@@ -22,7 +22,7 @@ struct LostDataRestorer {
     }
     try await context.collectGarbage(of: id)
     try await acceptReadPaths()
-    let listing = try await listing()
+    let listing = try await listing().surveyed(for: restorer.request, context)
     while let first = try remaining().first {
       let remaining = Set(try remaining().map(\.id))
       let group = DataGraph(view).sameNode(as: [first]).records.filter { remaining.contains($0.id) }

@@ -11,6 +11,7 @@ package struct RestorePlan: Sendable {
     var record: ClusterVolume
     let source: Source
     let node: NodeID
+    var isOnlyIfMissing = false
 
     var snapshot: BackupSnapshot? { if case .backup(let snapshot) = source { snapshot } else { nil } }
 
@@ -105,9 +106,11 @@ package struct RestorePlan: Sendable {
     _ records: [ClusterVolume], for request: RestoreRequest, _ choice: SnapshotChoice,
     from listing: RestoreSources.Listing, _ graph: DataGraph, in view: StoreView
   ) throws {
-    let chosen = choice.snapshots(of: records)
+    let implicit = try ImplicitData(among: records, for: request, choice, listing.survey, in: view)
+    let wanted = records.filter { implicit.withheld[$0.id] == nil }
+    let chosen = choice.snapshots(of: wanted)
     let fitness = SnapshotFitness(listing: listing, view: view)
-    for record in records {
+    for record in wanted {
       let wantsNewest = !choice.hasTimeLimit(for: record)
       if wantsNewest { try fitness.requireNewest(chosen[record.id], of: record) }
       guard let snapshot = chosen[record.id] else { continue }
@@ -144,14 +147,17 @@ package struct RestorePlan: Sendable {
           + "to look in all destinations: warren backup restore \(record.backupName)"
       }
       if chosen[record.id] == nil { text = choice.refusal(ofNewerThan: nil, of: record) ?? text }
-      warnings.append(record.finding(.dataMissing, text))
+      warnings.append(record.finding(.dataMissing, implicit.withheld[record.id] ?? text))
     }
     for (home, group) in Dictionary(grouping: outermost, by: { $0.nodeID ?? chosen[$0.id]?.node }) {
       let confirmed = group.first.flatMap { chosen[$0.id] }.flatMap { request.choices[$0.id] }
       let node = try placement.node(for: group, from: home, confirmed: confirmed)
       stranded += try placement.stranded(by: group, on: node).map(\.id)
       items += group.compactMap { record in
-        chosen[record.id].map { Item(record: record, source: .backup($0), node: node) }
+        let isOnlyIfMissing = implicit.missing.contains(record.id)
+        return chosen[record.id].map {
+          Item(record: record, source: .backup($0), node: node, isOnlyIfMissing: isOnlyIfMissing)
+        }
       }
     }
     items.sort { $0.record.backupName < $1.record.backupName }

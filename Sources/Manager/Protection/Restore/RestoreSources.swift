@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import DataRules
 package import ManagerCore
 import Restic
 
@@ -14,6 +15,8 @@ package struct RestoreSources: Sendable {
     var unreadable: [String] = []
     /// An error for each destination that could not be read.
     var errors: [WarrenError] = []
+    /// Which nodes have files at the paths with an implicit backup. See `ImplicitData`.
+    var survey = DataSurvey()
 
     var warnings: [Finding] { errors.map { Finding(.dataLeftBehind, ObjectName(.volume, ""), text: $0.message) } }
   }

@@ -64,7 +64,7 @@ struct SnapshotChoice {
       if services.isEmpty || isMounted { found.append(record) }
     }
     var seen: Set<VolumeID> = []
-    return found.filter { !$0.options.isShared && seen.insert($0.id).inserted }.sorted(on: \.backupName)
+    return found.filter { seen.insert($0.id).inserted }.sorted(on: \.backupName)
   }
 
   /// Picks each record's newest snapshot. For volumes backed up together, prefers the newest backup that has them all.
@@ -126,8 +126,8 @@ struct SnapshotChoice {
     record.origin = saved.origin
     record.labels = saved.labels
     record.lastUsers = saved.lastUsers.suffix(16)
-    // Copy the options, so that `RestorePlan` recognizes a device volume and refuses it. If it were restored as a plain
-    // volume, it would no longer match its Compose file.
+    // Copy the options, so that `RestorePlan` recognizes a share or a device and refuses it. If it were restored as a
+    // plain volume, it would no longer match its Compose file.
     record.options = saved.options
     return record
   }

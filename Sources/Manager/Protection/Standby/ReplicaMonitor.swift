@@ -23,6 +23,8 @@ package struct ReplicaReport: Sendable {
   /// See `ReplicaStatus.walProblem`.
   var walProblem = ""
   package var walDetail = ""
+  /// See `ReplicaStatus.roundTrip`.
+  var roundTrip: Duration?
 }
 
 /// Keeps the nodes' replication reports in the leader's memory, so that replication causes no Raft writes.
@@ -91,6 +93,7 @@ package final class ReplicaMonitor: Sendable {
           entry.report.isOutOfRoom = status?.isOutOfRoom == true
           entry.report.verification = status?.verification ?? ReplicaVerification()
           entry.report.unwritableDataIDs = status?.unwritableDataIDs
+          entry.report.roundTrip = status?.roundTrip
         } else if node == entry.formerStandby {
           entry.report.formerReplica = status?.replica
         } else if node == entry.standbyNode {

@@ -138,6 +138,11 @@ package struct StandbyStatus {
     let areBothUp = view.isReady(group.primary) && view.isReady(group.standbyNode)
     message.reason = joined(cause, !areBothUp ? nil : report?.problem.isEmpty == false ? report?.problem : progress)
     message.policy = group.policy.wire
+    if group.policy.failover == .lossless { message.policy.failover = .lossless }
+    if group.policy.failover == .manual, placement.policy?.failover == .lossless {
+      let obstacle = placement.obstacleToLossless(on: group.standbyNode, isDistant: group.isDistant)
+      message.manualReason = obstacle ?? placement.unfencedTask ?? ""
+    }
     message.volumes = view.volumes(of: group).map(\.name).sorted()
     message.failoverObstacle = joined(failoverObstacle, report?.imageProblem)
     message.walProblem = [walProblem, walProblem == nil ? nil : report?.walDetail].compactMap(\.self)
@@ -148,9 +153,10 @@ package struct StandbyStatus {
     message.sizeBytes = replica.sizeBytes
     message.age = replica.age.wire
     if let lag = replica.walAge { message.walLag = lag.wire }
+    message.fenced = replica.isFenced && replica.generation == group.generation
     message.autoReady =
-      group.policy.failover == .auto && failoverObstacle == nil && view.isReady(group.standbyNode) && replica.isFenced
-      && replica.generation == group.generation && replica.age <= group.policy.maxLoss
+      (group.policy.failover == .auto || placement.records.needNoCopy) && message.fenced && failoverObstacle == nil
+      && view.isReady(group.standbyNode) && replica.age <= group.policy.maxLoss
     return message
   }
 }

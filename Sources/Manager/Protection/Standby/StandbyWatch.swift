@@ -18,9 +18,25 @@ struct StandbyWatch {
         let kind = fault(of: group, report, in: view)
         if kind != group.fault?.kind { group.fault = kind.map { PrimaryFault($0, since: now) } }
       }
+      if let primary = view.node(group.primary) { noteReboot(of: primary, in: &group) }
+      if let trip = report.roundTrip { note(roundTrip: trip, in: &group) }
       followCopies(of: &group, report, in: view)
       if group != old { try transaction.put(group) }
     }
+  }
+
+  private func noteReboot(of primary: ClusterNode, in group: inout StandbyGroup) {
+    if primary.state == .ready {
+      if !primary.isExpectedBack { group.hasAwaitedReboot = false }
+    } else if primary.isRebooting, group.policy.failover == .auto {
+      group.hasAwaitedReboot = true
+    }
+  }
+
+  /// The first measurement decides. But a busy machine makes a round trip seem longer, so a short one corrects that.
+  private func note(roundTrip trip: Duration, in group: inout StandbyGroup) {
+    let isFirst = group.roundTrip == nil && group.policy.failover == .lossless
+    if isFirst || group.isDistant && trip <= StandbyPolicy.longestRoundTrip { group.roundTrip = trip }
   }
 
   private func fault(of group: StandbyGroup, _ report: ReplicaReport, in view: StoreView) -> PrimaryFault.Kind? {
@@ -74,6 +90,7 @@ struct StandbyWatch {
       report.hasAnswered || !view.isReady(group.standbyNode)
     else { return }
     group.standbyNode = group.formerStandby.take()
+    group.roundTrip = nil
     group.generation += 1
   }
 }

@@ -38,7 +38,8 @@ struct DataAdvice {
       return ", and this update kept no copy and made no backup"
     }
     // Advise a restore only if it covers all data. Restoring uploaded files without their database would do harm.
-    let saved = BackupCoverage(view).covered(by: destination).map(\.item).filter { $0.policy.method != .command }
+    let saved = BackupCoverage(view).covered(by: destination).map(\.item)
+      .filter { $0.policy.method != .command && !$0.isOptional }
     let missing = written.filter { record in !saved.contains { $0.volume.id == record.id || record.isInside($0.volume) }
     }
     guard missing.isEmpty else {

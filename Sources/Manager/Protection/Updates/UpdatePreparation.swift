@@ -251,13 +251,18 @@ struct UpdatePreparation: Sendable {
         \.items)
       for node in Set(items.compactMap(\.volume.nodeID)) { try await context.awaitReturn(of: node, for: id) }
       let run = BackupRun(destination: destination, items: items, includesState: false)
-      guard try await run.perform(backups, report: { _ in }) else { continue }
+      let failed = try await run.perform(backups, report: { _ in })
+      // A library that is too large for its implicit backup must not hold up every update.
+      let tolerated = items.filter { $0.isImplicit && failed.contains($0.volume.id.rawValue) }.map(\.volume)
+      guard failed.count == tolerated.count else { continue }
       let times = items.compactMap { store.view.backupRecord($0.volume.id.rawValue, at: destination.id).succeededAt }
       let unsaved = coverage.entries.filter { $0.isIn(stack: stack) && $0.exclusion != nil }.map(\.item.volume)
       return try await context.advance(id) {
         $0.update?.backupDestination = destination.name
         $0.update?.backupTime = (times + [store.now()]).max()
-        $0.findings += unsaved.map { $0.finding(.drillSkipped, "the backup does not cover \($0.backupName)") }
+        $0.findings += (unsaved + tolerated).map {
+          $0.finding(.drillSkipped, "the backup does not cover \($0.backupName)")
+        }
       }
     }
     let names = destinations.map(\.name).abridgedList
@@ -304,8 +309,7 @@ struct UpdatePreparation: Sendable {
     }
   }
 
-  /// Copies the stack's data, so that a rollback can restore it. If the copy fails, an update without a rehearsal
-  /// continues anyway, so that a server without free space can still be updated.
+  /// Copies the stack's data, so that a rollback can restore it.
   private func takeCheckpoint(_ plan: CheckpointPlan) async throws -> DataCheckpoint? {
     let warnings = plan.warnings(in: store.view)
     try await context.advance(id) { $0.findings += warnings }
@@ -321,18 +325,10 @@ struct UpdatePreparation: Sendable {
       }
       return DataCheckpoint(at: time, copies: copies, uncovered: plan.uncovered.map(\.record.backupName))
     } catch let error as WarrenError where error.code != .unavailable {
-      let reason = "no copy of the data was kept for a rollback, because \(error.message)"
+      let reason = "no copy of the data can be kept for a rollback, because \(error.message)"
       let advice = UncopiedData.advice(after: error, in: try update, ofStack: stack, in: store.view)
-      if try update.rehearses { throw try await noteOutage(Self.refusal(reason, try advice ?? skipAdvice)) }
-      try await context.update { transaction in
-        try Operations.abandonAttempt(of: id, in: &transaction)
-        try transaction.advance(id) {
-          $0.findings.append(
-            Finding(.drillSkipped, ObjectName(.volume, ""), text: reason + (advice.map { "; \($0)" } ?? "")))
-        }
-      }
-      try await context.collectGarbage(of: id)
-      return nil
+      let general = "to update without that copy, name the data in 'x-warren: {no_copy: […]}' of its service"
+      throw try await noteOutage(Self.refusal(reason, advice ?? general))
     }
   }
 

@@ -99,7 +99,7 @@ package struct UpdateRunner: Sendable {
     let previous = try update.previousDeploy
     if store.view.checkpoint(ofDeploy: previous, ofStack: stack) != nil {
       let text =
-        "the data from before the update is in the trash for up to 7 days; to return to it with the earlier images: "
+        "the data from before the update is in the trash for 7 days; to return to it with the earlier images: "
         + DataCheckpoint.command(forStack: stack, deploy: previous)
       findings.append(Finding(.kept, ObjectName(.volume, ""), text: text))
     }

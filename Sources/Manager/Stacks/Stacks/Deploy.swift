@@ -113,6 +113,9 @@ package struct Deploy: Sendable {
       guard let address = resources.hostAddress(for: service, in: transaction.view) else { continue }
       deploy.services[index].spec.task.bindPorts(to: address)
     }
+    for index in services.indices where !transaction.view.storesLosslessFailover {
+      deploy.services[index].spec = deploy.services[index].spec.withFormerStandbyDefault
+    }
     var relative = RelativePaths(plan: plan)
     if services.contains(where: { !$0.relativeMounts.isEmpty }) {
       try relative.resolve(&deploy.services, in: &transaction)

@@ -8,11 +8,20 @@ package struct BackupPlan: Hashable, Sendable, Identifiable {
     package var service = ""
     /// Items with the same group are saved from one point-in-time copy.
     package var group = ""
+    /// Groups with the same moment share that copy too, because a service writes to an optional item among them and to
+    /// the others. Empty means only the item's own group.
+    package var moment = ""
+    /// See `ClusterVolume.hasImplicitBackup`.
+    package var isImplicit = false
 
     package init(_ volume: ClusterVolume, policy: BackupPolicy) {
       self.volume = volume
       self.policy = policy
     }
+
+    /// Whether the item fails alone if its moment cannot be copied. A node of 0.8.0 would fail all of it.
+    package var isOptional: Bool { isImplicit || volume.needsMount }
+    package var momentOrGroup: String { moment.isEmpty ? group : moment }
   }
 
   package var destination: BackupDestination

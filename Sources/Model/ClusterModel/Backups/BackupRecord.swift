@@ -24,6 +24,8 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
   package var stack = ""
   /// The number of failed attempts since the last success.
   package var failures = 0
+  /// Why the node skipped the data at the latest attempt, such as a path that has turned out to be a socket.
+  package var exclusion = ""
 
   // These fields describe the last success.
   package var succeededAt: Timestamp?
@@ -54,7 +56,16 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
     error = ""
     isIncomplete = false
     failures = 0
+    exclusion = ""
     succeededAt = time
+  }
+
+  package mutating func exclude(because reason: String) {
+    isRunning = false
+    error = ""
+    isIncomplete = false
+    failures = 0
+    exclusion = reason
   }
 
   package mutating func fail(_ reason: String, isIncomplete: Bool = false) {
@@ -62,5 +73,6 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
     error = reason.clipped(toBytes: 2048)
     self.isIncomplete = isIncomplete
     failures += 1
+    exclusion = ""
   }
 }

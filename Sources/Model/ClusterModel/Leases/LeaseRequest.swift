@@ -4,6 +4,8 @@ package enum LeaseRequest: Hashable, Sendable {
   /// Asks whether a task may keep using its data without a lease, because the data no longer has a standby. Only the
   /// leader answers this request.
   case release(task: TaskID, dataID: String)
+  /// Asks the leader to make the failover manual until the daemon that started at this time has a successor.
+  case pause(group: String, daemon: Timestamp)
 }
 
 package enum LeaseAnswer: Hashable, Sendable {

@@ -17,7 +17,7 @@ package protocol UpdateOperations: Sendable {
   func listeningPorts(of task: TaskID) async throws -> Set<UInt16>
 
   /// Keeps a restore drill or a trial update from filling the disk: waits until the free space falls to the node's
-  /// reserve, or so far that the trash would be emptied, and then suspends the test stack's containers.
+  /// reserve, and then suspends the test stack's containers.
   /// - Parameter stack: see `Drill.stack(of:)`.
   func guardReserve(from stack: String) async throws
 }

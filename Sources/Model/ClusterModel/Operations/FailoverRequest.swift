@@ -12,6 +12,8 @@ package struct FailoverRequest: Hashable, Sendable {
   package var emptyVolumes: [String] = []
   /// Whether the standby's copy is final, so that the failover loses no write although the primary is gone.
   package var isLossless = false
+  /// The primary's last sign of life; nil unless it is down.
+  package var lastSeenAt: Timestamp?
 
   package init(group: String, epoch: UInt64, dataTime: Timestamp? = nil) {
     self.group = group

@@ -20,6 +20,8 @@ package struct Replica: Hashable, Sendable {
   /// Like `age`, for the streamed log that continues the copy; nil if there is none. If the group holds only the
   /// database, `age` and `confirmedAt` count from the log too.
   package var walAge: Duration?
+  /// The time of the earlier copy that the node keeps because a writer fails. See `SoundCopy`.
+  package var soundAt: Timestamp?
 
   package init(epoch: UInt64, generation: UInt64) {
     self.epoch = epoch
@@ -29,4 +31,9 @@ package struct Replica: Hashable, Sendable {
   /// The copy's age. If the node only estimated it, the age by the caller's clock is a lower bound, because a machine
   /// without a clock battery boots with an old date and would underestimate the age.
   package func age(now: Timestamp) -> Duration { isAgeEstimated ? max(age, now - confirmedAt) : age }
+
+  /// The name under which a part of the standby of this volume or path is in the trash.
+  package static func trashName(of name: String, _ suffix: Substring) -> String {
+    (name.split { !($0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_")) } + [suffix]).joined(separator: "-")
+  }
 }

@@ -29,6 +29,8 @@ package struct ReplicaStatus: Hashable, Sendable {
   package var walProblem = ""
   /// What PostgreSQL's programs have said about `walProblem`.
   package var walDetail = ""
+  /// Reported by the primary: the shortest round trip to the standby's node that its daemon has seen.
+  package var roundTrip: Duration?
 
   package init(group: String) { self.group = group }
 }

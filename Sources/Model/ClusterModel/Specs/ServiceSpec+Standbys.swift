@@ -7,6 +7,14 @@ extension ServiceSpec {
 
   package var asksForWAL: Bool { standbys.values.contains(where: \.streamsWAL) || defaultStandby?.streamsWAL == true }
 
+  /// See `StandbyPolicy.withFormerDefault`.
+  package var withFormerStandbyDefault: ServiceSpec {
+    var spec = self
+    spec.standbys = standbys.mapValues(\.withFormerDefault)
+    spec.defaultStandby = defaultStandby?.withFormerDefault
+    return spec
+  }
+
   /// Whether the image's name, the environment or a mount shows that the service is a PostgreSQL server.
   package var looksLikePostgres: Bool {
     let container = task.container

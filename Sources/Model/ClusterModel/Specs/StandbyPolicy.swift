@@ -1,14 +1,21 @@
 /// How a volume is copied to another node, and when that copy takes over.
 package struct StandbyPolicy: Hashable, Sendable {
   package enum Failover: UInt8, Sendable, CaseIterable {
+    /// Only by command. The writers have no fence.
     case manual = 1
+    /// By itself, and loses up to `maxLoss`.
     case auto
+    /// By itself if that loses nothing, and otherwise by command.
+    case lossless
+
+    /// Whether the writers need a lease, and are cut off when it ends.
+    package var hasFence: Bool { self != .manual }
   }
 
   /// The node for the standby. Nil means any node on which the volume's services may run.
   package var node: NodeID?
   package var interval = Duration.seconds(60)
-  package var failover = Failover.manual
+  package var failover: Failover
   /// Limits data loss: an automatic failover happens only if the standby copy is no older than this.
   package var maxLoss = Duration.seconds(15 * 60)
   package var maxFreeze = Duration.seconds(5)
@@ -19,7 +26,18 @@ package struct StandbyPolicy: Hashable, Sendable {
   /// Whether `interval` was chosen, and so also holds while the log streams. Set only with `streamsWAL`.
   package var keepsInterval = false
 
-  package init() {}
+  package init(failover: Failover = .lossless) { self.failover = failover }
+
+  /// The policy without the difference between the default failover of 0.8.0 and today's. That release stored its
+  /// default as `manual`, and its clients still send that, so the difference is no change of a file.
+  package var withFormerDefault: StandbyPolicy {
+    var policy = self
+    if failover == .lossless { policy.failover = .manual }
+    return policy
+  }
+
+  /// A standby that is further away gets no fence by default, because the link to it is more likely to fail.
+  package static let longestRoundTrip = Duration.milliseconds(5)
 
   /// The warning that is shown wherever a standby is offered.
   package static let lossWarning = "after a failover, writes since the last copy are lost"

@@ -28,13 +28,13 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   package var members: [VolumeID: String] = [:]
   /// The strictest standby policy among the group's volumes. The failover mode is forced to `manual` while any
   /// container that writes to the group cannot be cut off from the network (fenced).
-  package var policy = StandbyPolicy()
+  package var policy = StandbyPolicy(failover: .manual)
   package var primary: NodeID
   /// Nil while no node can hold the standby.
   package var standbyNode: NodeID?
   /// Incremented when another node becomes the primary.
   package var epoch: UInt64 = 1
-  /// Incremented with each change of the nodes, the members, their data ids or the failover mode.
+  /// Incremented with each change of the nodes, the members, their data ids, or whether the writers have a fence.
   package var generation: UInt64 = 1
   /// The key with which the primary and the standby's node authenticate each other.
   package var sealedKey: [UInt8] = []
@@ -53,6 +53,14 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   /// Whether `readyGeneration` was set while no writer was running, so that the data may not be initialized yet.
   package var isReadyAtRest = false
   package var fault: PrimaryFault?
+  /// The round trip between the two nodes when the standby was placed. Measured only for the default failover.
+  package var roundTrip: Duration?
+  /// The start of the primary's daemon, if that has stopped in order. The failover is manual until the next one is up.
+  package var stoppedDaemon: Timestamp?
+  /// Whether the primary went down in an announced reboot, and has not returned.
+  package var hasAwaitedReboot = false
+  /// The time of the `SoundCopy` that the last failover moved to the trash. Nil once the writers are healthy again.
+  package var trashedSoundCopy: Timestamp?
   package var unknown = UnknownFields()
 
   package init(id: Identifier<StandbyGroup>, primary: NodeID) {
@@ -60,6 +68,7 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
     self.primary = primary
   }
 
+  package var isDistant: Bool { roundTrip ?? .zero > StandbyPolicy.longestRoundTrip }
   package var volumeIDs: [VolumeID] { members.keys.sorted() }
 
   /// Whether the copy is of the current epoch, and covers all of the group's current data.

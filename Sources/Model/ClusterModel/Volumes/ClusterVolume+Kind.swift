@@ -25,9 +25,16 @@ extension ClusterVolume {
   /// Whether other data has replaced this volume, or the volume is about to be deleted.
   package var isRetired: Bool { kind == .superseded || disposal != nil || owner?.isCurrent == false }
 
-  /// The method of the volume's backup policy, or the default for its kind.
+  /// Whether the files are on a share or a device, so that a node has to mount the volume to reach them.
+  package var needsMount: Bool { kind == .mount && hostPath == nil }
+
+  /// Whether the data is backed up only because a service writes to it. Such data may be a media library, or belong to
+  /// the host, so its backup has a size limit, and replaces existing files only if the user names it.
+  package var hasImplicitBackup: Bool { (kind == .absolutePath || needsMount) && (backup ?? inheritedBackup) == nil }
+
+  /// The method by which the data is saved and restored along with its service's other data.
   package var backupMethod: BackupPolicy.Method {
-    if kind == .mount, hostPath == nil { return .off }
+    if needsMount { return .off }
     return (backup ?? inheritedBackup)?.method ?? (kind == .absolutePath || kind == .superseded ? .off : .copy)
   }
 

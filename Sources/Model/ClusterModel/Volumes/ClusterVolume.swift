@@ -68,6 +68,8 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     package var at: Timestamp
     /// The time of the standby copy that replaced the data.
     package var dataTime: Timestamp
+    /// See `FailoverRequest.lastSeenAt`.
+    package var lastSeenAt: Timestamp?
 
     package init(volume: String, at: Timestamp, dataTime: Timestamp) {
       self.volume = volume

@@ -13,6 +13,11 @@ package struct SharedStorage: Hashable, Sendable {
 
   package init(mounts: [NodeID: NodeMount] = [:]) { self.mounts = mounts }
 
+  package mutating func forgetNodes(where isRemoved: (NodeID) -> Bool) {
+    mounts = mounts.filter { !isRemoved($0.key) }
+    unavailable = unavailable.filter { !isRemoved($0) }
+  }
+
   /// The node that has the files on its own disk, and exports them to the others.
   package var server: NodeID? { mounts.first(where: \.value.isLocal)?.key }
 

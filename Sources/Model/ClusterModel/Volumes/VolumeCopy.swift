@@ -16,13 +16,21 @@ package struct VolumeCopy: Hashable, Sendable {
   package var notes: [KeyNote] = []
   /// When the directory went to the trash, by the leader's clock.
   package var deletedAt: Timestamp?
+  /// Whether the data in the trash is a cache, or exists elsewhere.
+  package var isExpendable = false
 
   /// The `Origin.project` in the names of the copies that updates make for a rollback.
   package static let updateProject = "before-update"
   package var isCopyOfUpdate: Bool { name.hasPrefix("\(Self.updateProject)_") }
 
-  /// How long the trash keeps a directory, unless the disk runs short.
+  /// How long the trash keeps a directory that does not give way.
   package static let trashPeriod = Duration.seconds(7 * 24 * 3600)
+
+  /// Whether this entry of a node's trash may be deleted early, to make room. Anything else may be an only copy.
+  package func givesWay(among trash: [VolumeCopy]) -> Bool {
+    guard isCopyOfUpdate else { return isExpendable }
+    return trash.contains { $0.name == name && $0.deletedAt ?? .epoch > deletedAt ?? .epoch }
+  }
 
   /// A suffix that marks an id as a directory id and not a volume id. A volume's first directory has the same id as the
   /// volume, so the bare id is ambiguous once the volume has moved to another directory.

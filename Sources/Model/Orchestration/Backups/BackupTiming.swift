@@ -31,6 +31,11 @@ package struct BackupTiming {
     return now - last >= retryDelays[record.failures - 1]
   }
 
+  /// Makes a failed backup wait for its next scheduled time.
+  package static func skipRetries(of record: inout BackupRecord) {
+    record.failures = max(record.failures, retryDelays.count + 1)
+  }
+
   /// The time at which the backup that follows `success` becomes overdue: its scheduled time plus a grace period. The
   /// grace period is one interval of the schedule, but at least 10 minutes and at most 6 hours.
   package func deadline(after success: Timestamp) -> Timestamp? {

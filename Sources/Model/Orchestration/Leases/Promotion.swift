@@ -84,6 +84,11 @@ package enum Promotion {
     return replica.isFinal || replica.age <= maxLoss ? nil : .tooOld
   }
 
+  /// Whether the leader may make the failover manual for a daemon that stops. A promotion relies on the fence.
+  package static func mayLiftFence(of node: NodeID, _ terms: LeaseTerms) -> Bool {
+    terms.primary == node && terms.promotion == nil
+  }
+
   /// Whether the standby's copy has all writes of the primary. A later daemon of the primary writes only with a lease.
   /// The standby's node forgets `returned` before it grants one, and a leader first stores that the daemon has started.
   /// - Parameter registered: the start of the primary's daemon, as it is stored.

@@ -153,7 +153,7 @@ struct DataGuard {
       standbys += declaredStandbys(of: user.service.id, user.service.spec.task)
     }
     demand.avoided = Set(standbys.compactMap(\.node))
-    if standbys.contains(where: { $0.failover == .auto }) { demand.avoided.formUnion(vitalManagers) }
+    if standbys.contains(where: \.failover.hasFence) { demand.avoided.formUnion(vitalManagers) }
     return demand
   }
 

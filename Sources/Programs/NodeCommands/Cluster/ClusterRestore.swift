@@ -14,7 +14,8 @@ struct ClusterRestore: AsyncParsableCommand {
         "Use it when all managers are lost; if one is left, use 'warren cluster recover'. It creates the data "
         + "directory, or makes the worker in it the manager; then run 'warren start --detach'. Workers and tokens "
         + "stay valid. Former managers are refused when they return. "
-        + "With --from, the data of the lost machines comes back after the start."))
+        + "With --from, the data of the lost machines comes back after the start. If workers have data, say whether "
+        + "they have survived, with --keep-workers or --workers-lost."))
 
   @Argument(help: "A file that 'warren cluster backup' wrote, or - for standard input.", completion: .file())
   var file: String?
@@ -30,14 +31,17 @@ struct ClusterRestore: AsyncParsableCommand {
   @Option(help: ArgumentHelp("With --from: the snapshot of the state, if the newest is damaged.", valueName: "id"))
   var state: String?
   @Flag(help: "With --from: the workers have survived, and keep their data and containers.") var keepWorkers = false
+  @Flag(help: "With --from: the workers are lost too, so their data comes from the backup.") var workersLost = false
   @Flag(help: "Restore although former managers can be reached. They must not run Warren any more.") var force = false
   @OptionGroup var options: DaemonOptions
 
   func validate() throws {
     if (file == nil) == (from == nil) { throw ValidationError("give either a file or --from REPOSITORY") }
-    if from == nil, at != nil || cluster != nil || state != nil || keepWorkers || !credentials.isEmpty {
-      throw ValidationError("credentials, --at, --cluster, --state and --keep-workers need --from REPOSITORY")
+    if from == nil, at != nil || cluster != nil || state != nil || keepWorkers || workersLost || !credentials.isEmpty {
+      throw ValidationError(
+        "credentials, --at, --cluster, --state, --keep-workers and --workers-lost need --from REPOSITORY")
     }
+    if keepWorkers, workersLost { throw ValidationError("give only one of --keep-workers and --workers-lost") }
   }
 
   func run() async throws {
@@ -50,7 +54,7 @@ struct ClusterRestore: AsyncParsableCommand {
     repository.at = at
     repository.cluster = cluster.map { ClusterID($0) }
     repository.state = state
-    repository.keepsWorkers = keepWorkers
+    if keepWorkers || workersLost { repository.keepsWorkers = keepWorkers }
     return .repository(repository)
   }
 }

@@ -68,7 +68,10 @@ struct StopOnSignal: Service {
       try? await firstToEnd(
         {
           if drains { await leave() }
-          guard await SystemdUnit.isMachineShuttingDown() else { return }
+          guard await SystemdUnit.isMachineShuttingDown() else {
+            await agent?.expectStop()
+            return
+          }
           await agent?.expectShutdown()
           await ShutdownAnnouncement(node: node, connect: connect, logger: logger).run()
           await agent?.stopContainersForShutdown()

@@ -79,7 +79,10 @@ package struct ClusterRestoration: Sendable {
     try LogDatabase.found(beginning, dataDirectory: directory.path)
     // Remove the worker's certificate, or the next start would treat the node as demoted and delete the log.
     if worker != nil { directory.security.removeCredentials() }
-    let steps = worker == nil ? [afterStart(configuration)] : Self.stepsOfSurvivor(nodeID, configuration, in: after)
+    let steps =
+      worker == nil
+      ? [afterStart(configuration)] + Self.failovers(in: after)
+      : Self.failovers(in: after) + Self.stepsOfSurvivor(nodeID, configuration, in: after)
     options.console.write(text(backup, configuration, givenUp: givenUp.map(\.id), remarks: remarks, steps: steps))
   }
 
@@ -96,22 +99,31 @@ package struct ClusterRestoration: Sendable {
     }
     if try directory.isInUse() { throw refusal("its daemon runs; stop that first, as with 'systemctl stop warren'") }
     if options.settings.managerOnly == true { throw refusal("it runs containers; leave --manager-only out") }
+    if case .repository(let repository) = source, repository.keepsWorkers == false {
+      throw refusal("it has survived; leave --workers-lost out")
+    }
     guard view.node(node) != nil else { throw refusal("it joined after this backup; use a newer one") }
     return node
+  }
+
+  /// The commands that bring back the lost managers' data from its standbys.
+  private static func failovers(in view: StoreView) -> [String] {
+    let groups = view.standbyGroups.filter { group in
+      view.node(group.primary) == nil && (group.standbyNode ?? group.formerStandby).flatMap(view.node) != nil
+    }
+    let names = groups.compactMap { view.volumes(of: $0).filter { $0.hold != .lost }.map(\.name).min() }
+    return names.sorted().map { "warren volume failover \($0) --machine-is-off" }
   }
 
   private static func stepsOfSurvivor(
     _ node: NodeID, _ configuration: DaemonConfiguration, in view: StoreView
   ) -> [String] {
-    let groups = view.standbyGroups.filter { [$0.standbyNode, $0.formerStandby].contains(node) }
-    let names = groups.filter { view.node($0.primary) == nil }.compactMap { view.volumes(of: $0).map(\.name).min() }
     let others = "on each other worker:\n    warren worker start --manager \(configuration.apiAddress)"
-    return names.sorted().map { "warren volume failover \($0)" }
-      + (view.nodes.contains { $0.id != node && $0.isWorker } ? [others] : [])
+    return view.nodes.contains { $0.id != node && $0.isWorker } ? [others] : []
   }
 
   private var expectsWorkers: Bool {
-    if case .repository(let repository) = source { repository.keepsWorkers } else { true }
+    if case .repository(let repository) = source { repository.keepsWorkers == true } else { true }
   }
 
   private func read(_ file: String) throws -> Backup {

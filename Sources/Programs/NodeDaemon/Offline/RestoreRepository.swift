@@ -17,7 +17,8 @@ package struct RestoreRepository: Sendable {
   package var cluster: ClusterID?
   /// An ID prefix that selects the snapshot of the cluster state. Unlike `at`, it has no effect on volume snapshots.
   package var state: String?
-  package var keepsWorkers = false
+  /// Whether the workers have survived; nil if the user has not said so.
+  package var keepsWorkers: Bool?
 
   package init(_ access: BackupAccess) { self.access = access }
 
@@ -45,13 +46,15 @@ package struct RestoreRepository: Sendable {
   func prepare(
     _ view: inout StoreView, before: StoreView, on node: ClusterNode, keys: SealingKeyring
   ) async throws -> [String] {
+    if keepsWorkers == nil { try MachineLoss.requireNoWorkerWithData(in: before) }
     let destination = try await destination(in: view, sealer: SecretSealer { keys })
     view.rewrite(destination)
     var request = RestoreRequest(.lost)
     request.at = at
     // If this destination belongs to one stack, do not limit the restore to it: other stacks back up elsewhere.
     if destination.stack.isEmpty { request.destination = destination.name }
-    let loss = MachineLoss(node: node, keepsWorkers: keepsWorkers, request: request)
+    let loss = MachineLoss(node: node, keepsWorkers: keepsWorkers == true, request: request)
+    try loss.requireNoReplacedStandby(in: before)
     view = loss(view, before: before)
     let lost = view.volumes.filter { $0.hold == .lost }
     let unread = view.backupDestinations.filter { !request.destination.isEmpty && $0.id != destination.id }
@@ -62,7 +65,7 @@ package struct RestoreRepository: Sendable {
       "Paths whose disks must be mounted before the start": Set(lost.compactMap(\.hostPath)).sorted(),
       "Destinations that are not read, and may have newer data": unread.map(\.name).sorted(),
       "Services that need another node": loss.excludedServices(in: view),
-      "Images to load or build again": keepsWorkers ? [] : images,
+      "Images to load or build again": keepsWorkers == true ? [] : images,
     ]
     return lists.filter { !$0.value.isEmpty }.map { "\($0.key): \($0.value.joined(separator: ", "))" }
   }

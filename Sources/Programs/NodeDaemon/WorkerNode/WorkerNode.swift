@@ -156,6 +156,7 @@ struct WorkerNode: Service {
       grantor: grantor, cluster: routing,
       prober: PortProber(node: nodeID, mesh: mesh, seeds: managers), address: address, recorder: recorder, now: { .now }
     )
+    replication.watchWriters { [agent] in await agent.latestTasks }
     await catalog.measure { [operations] in await operations.usage(ofTask: $0) }
   }
 

@@ -14,6 +14,8 @@ package struct OriginalData: Sendable {
   package private(set) var hostPath: String?
   /// A value that changes when the directory is recreated. Nil for a file, as programs replace files on saving.
   package private(set) var identity: String?
+  /// The path under which the data's writers are known, if they have mounted a share or a device for themselves.
+  package var pathOfWriters: String?
 
   package var isDirectory: Bool { identity != nil }
 

@@ -76,7 +76,7 @@ final class BlockReceiver: Sendable {
     if let known, segment.upperBound == known.size || segment.upperBound < known.size && endsWithBlock {
       return Array(known.digests[digestRange(of: segment)])
     }
-    return try ThreadPriority.background.run {
+    return try ThreadPriority.background.effective.run {
       var digests: [UInt8] = []
       // If a read fails, send only the digests computed so far. The sender then resends the segment's remaining blocks.
       try? file.forEachBlock(in: segment, key: key) { _, _, digest in digests += digest }

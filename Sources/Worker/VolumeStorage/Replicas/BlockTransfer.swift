@@ -62,7 +62,7 @@ package enum BlockTransfer {
       do { try await input(write) } catch is CancellationError {}
     }
     var command = ChildCommand("zstd", [option, "--quiet", "--stdout", "--single-thread"], input: .stream(source))
-    command.priority = .background
+    command.priority = ThreadPriority.isUrgent ? .urgent : .background
     let exit = try await command.runUntilCancelled(reading: read)
     if exit.succeeded { return }
     guard let status = exit.status else {

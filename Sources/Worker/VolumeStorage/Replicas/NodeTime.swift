@@ -1,5 +1,5 @@
 import CLinux
-import ClusterModel
+package import ClusterModel
 import Foundation
 
 /// A point in time on this node's two clocks: the wall clock, which can be set, and the uptime, which a boot resets.
@@ -21,7 +21,7 @@ package struct NodeTime: Codable, Equatable, Sendable {
   }
 
   package var uptime: Duration { .nanoseconds(uptimeNanoseconds) }
-  var date: Timestamp { Timestamp(nanosecondsSinceEpoch: dateNanoseconds) }
+  package var date: Timestamp { Timestamp(nanosecondsSinceEpoch: dateNanoseconds) }
 
   /// The time since `earlier`, by whichever of the two clocks has advanced more. The wall clock can be set back, and
   /// the uptime stops while a VM is paused.

@@ -58,13 +58,31 @@ extension ReplicaDirectory {
     return .init(copy: copy, targets: Self.trashRecords(of: copy.contents, now: now).mapValues { .init($0) })
   }
 
+  static func trashing(_ sound: ReplicaManifest.Copy, now: NodeTime) -> ReplicaManifest.Replaced {
+    .init(copy: sound, targets: trashRecords(of: sound.contents, "sound", now: now).mapValues { .init($0) })
+  }
+
+  /// Frees the spare tree for a failover. A sound copy that differs from the newest goes to the trash.
+  func releaseSoundCopy() async throws {
+    try await trashReplaced()
+    var manifest = manifest
+    guard let kept = manifest.sound?.kept else { return }
+    if manifest.copy?.soundAt != nil { manifest.replaced = Self.trashing(kept, now: .now) }
+    manifest.sound?.forget()
+    try await save(manifest)
+    try await trashReplaced()
+  }
+
   func trashReplaced() async throws {
     var manifest = manifest
     guard let replaced = manifest.replaced.take() else { return }
+    let staying = manifest.copy?.contents.idsWithData ?? []
     try await BlockingExecutor.run {
       for (id, target) in replaced.targets {
         // Ignore missing data: a run that crashed may have moved it to the trash, which may since have been purged.
-        do { try install(id, of: replaced.copy, as: target) } catch Errno.noSuchFileOrDirectory {}
+        do {
+          try install(id, of: replaced.copy, as: target, withSyncBase: !staying.contains(id))
+        } catch Errno.noSuchFileOrDirectory {}
       }
       try VolumeDirectories.syncBlocking([directories.root])
     }
@@ -83,13 +101,14 @@ extension ReplicaDirectory {
     }
   }
 
-  private static func trashRecords(of contents: ReplicaContents, now: NodeTime) -> [String: VolumeCopy] {
-    contents.members.filter { $0.value.sizeBytes != nil }.mapValues { trashRecord(for: $0.name, "standby", now: now) }
+  private static func trashRecords(of contents: ReplicaContents, _ suffix: Substring = "standby", now: NodeTime)
+    -> [String: VolumeCopy]
+  {
+    contents.members.filter { $0.value.sizeBytes != nil }.mapValues { trashRecord(for: $0.name, suffix, now: now) }
   }
 
   static func trashRecord(for name: String, _ suffix: Substring, now: NodeTime) -> VolumeCopy {
-    let words = name.split { !($0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_")) }
-    var volume = VolumeCopy(dataID: VolumeID.random().rawValue, name: (words + [suffix]).joined(separator: "-"))
+    var volume = VolumeCopy(dataID: VolumeID.random().rawValue, name: Replica.trashName(of: name, suffix))
     volume.deletedAt = now.date
     return volume
   }
@@ -101,6 +120,8 @@ extension ReplicaDirectory {
   }
 
   private func move(to volumes: [String: VolumeCopy]) async throws {
+    // Ignore a failure: a failover goes on even if the disk is too full to keep that copy.
+    try? await releaseSoundCopy()
     var manifest = manifest
     guard let tree = manifest.copy?.trees.first else { return }
     // If the disk is full, delete the other tree to make room, because a full disk must not prevent a failover.
@@ -113,7 +134,9 @@ extension ReplicaDirectory {
   }
 
   /// Moves one copied volume or path to its final directory or to the trash. Safe to repeat after a crash. Blocks.
-  private func install(_ id: String, of copy: ReplicaManifest.Copy, as target: ReplicaManifest.Target) throws {
+  private func install(
+    _ id: String, of copy: ReplicaManifest.Copy, as target: ReplicaManifest.Target, withSyncBase: Bool = true
+  ) throws {
     if directories.exists(target.dataID) || directories.trash.contains(target.dataID) { return }
     guard let tree = copy.trees.first else { throw Errno.invalidArgument }
     let member = copy.contents.members[id]
@@ -123,7 +146,9 @@ extension ReplicaDirectory {
     try Self.makeDirectory(staged)
     try replaceFile("\(staged)/name", with: Data(target.record.name.utf8))
     try target.record.write(to: "\(staged)/record.json")
-    if rename(try baseFile(of: id), "\(staged)/sent.json") != 0, errno != ENOENT { throw Errno(rawValue: errno) }
+    if withSyncBase, rename(try baseFile(of: id), "\(staged)/sent.json") != 0, errno != ENOENT {
+      throw Errno(rawValue: errno)
+    }
     var data = "\(staged)/data"
     if member?.sizeBytes == nil || copy.files.contains(id) {
       try Self.makeDirectory(data)

@@ -35,13 +35,20 @@ package struct ReplicaDirectory: Sendable {
     let intact = ReplicaManifest.Tree.allCases.filter { tree in ids.allSatisfy { type(of: $0, in: tree) != nil } }
     if !intact.contains(.incoming) { manifest.token = nil }
     copy.trees = copy.trees.filter(intact.contains)
-    manifest.copy = copy.trees.isEmpty ? nil : copy
+    if manifest.sound?.kept?.contents.idsWithData.contains(where: { type(of: $0, in: .spare) == nil }) == true {
+      manifest.sound?.forget()
+      copy.soundAt = nil
+    }
+    manifest.copy = copy.trees.isEmpty ? manifest.sound?.kept : copy
     return manifest
   }
 
   /// The replica's description; nil if it has no whole copy.
   package func replica(at now: NodeTime) -> Replica? {
+    let manifest = manifest
     guard var copy = manifest.copy else { return nil }
+    // During a transfer the sound copy is the only whole one, and is still kept.
+    if copy.trees == [.spare] { copy.soundAt = manifest.sound?.wayBack?.confirmedAt }
     guard let time = walTime(of: copy) else { return copy.replica(at: now) }
     if copy.wal?.server.directory.isAlone == true { copy.confirmedAt = time }
     var replica = copy.replica(at: now)
@@ -50,8 +57,8 @@ package struct ReplicaDirectory: Sendable {
   }
 
   /// Gets ready for a transfer.
-  /// - Parameter keepsCopy: whether to copy the current data to the spare tree first. Otherwise the transfer overwrites
-  ///   the only copy.
+  /// - Parameter keepsCopy: whether to copy the current data to the spare tree first, unless that keeps a `SoundCopy`.
+  ///   Otherwise the transfer overwrites the only copy.
   /// - Returns: the token of the last transfer.
   package func begin(epoch: UInt64, keepsCopy: Bool, now: NodeTime) async throws -> UInt64? {
     try await finishPromotion()
@@ -59,7 +66,9 @@ package struct ReplicaDirectory: Sendable {
     // the primary. Move it to the trash instead of overwriting it.
     if let copy = manifest.copy, copy.contents.epoch > epoch { try await retire(now: now) }
     var manifest = manifest
-    guard keepsCopy, let copy = manifest.copy, !copy.trees.contains(.spare) else { return manifest.token }
+    guard keepsCopy, let copy = manifest.copy, !copy.trees.contains(.spare), manifest.sound?.kept == nil else {
+      return manifest.token
+    }
     try await save(manifest)
     try await makeSpare(of: copy.contents)
     try await checkSpare(of: copy.contents)
@@ -75,8 +84,7 @@ package struct ReplicaDirectory: Sendable {
     of id: String, name: String, sizeBytes: Int64, group: Set<String>, seeds: [String: ReplicaSeed]
   ) async throws -> IncomingTree {
     var manifest = manifest
-    manifest.copy?.trees.removeAll { $0 == .incoming }
-    if manifest.copy?.trees.isEmpty == true { manifest.copy = nil }
+    manifest.dropIncoming()
     try await save(manifest)
     // Reuse directories that an earlier copy stored under old ids. The rename fails harmlessly if the new id has data.
     for (id, seed) in seeds {
@@ -106,10 +114,12 @@ package struct ReplicaDirectory: Sendable {
     return isDoubled ? replica(at: .now)?.sizeBytes : nil
   }
 
-  /// Deletes one of the two trees to free space. The replica stays complete.
+  /// Deletes one of the two trees to free space. The replica stays complete. A sound copy exists nowhere else, so the
+  /// newer tree goes instead.
   package func removeSecondTree() async throws {
     try await finishPromotion()
     var manifest = manifest
+    if manifest.sound?.wayBack != nil { manifest.dropIncoming() } else { manifest.sound?.forget() }
     guard let trees = manifest.copy?.trees else { return }
     let isSpareKept = !trees.contains(.incoming)
     manifest.copy?.trees = [isSpareKept ? .spare : .incoming]
@@ -131,7 +141,8 @@ package struct ReplicaDirectory: Sendable {
   /// - Parameter moment: the earliest time at which that snapshot can have been taken.
   /// - Parameter wal: the log that continues the snapshot.
   package func commit(
-    _ contents: ReplicaContents?, token: UInt64, moment: NodeTime, wal: ReceivedWAL.Continuation? = nil
+    _ contents: ReplicaContents?, token: UInt64, moment: NodeTime, wal: ReceivedWAL.Continuation? = nil,
+    writers: WriterHealth = .healthy
   ) async throws {
     var manifest = manifest
     let old = manifest.copy
@@ -139,11 +150,17 @@ package struct ReplicaDirectory: Sendable {
     manifest.token = token
     if let contents {
       try check(contents, replacing: old?.contents)
-      manifest.replaced = replaced(of: old, by: contents, now: moment)
+      var sound = manifest.sound ?? SoundCopy()
+      manifest.replaced = replaced(of: sound.kept ?? old, by: contents, now: moment)
+      if manifest.replaced != nil, let kept = sound.wayBack { manifest.replaced = Self.trashing(kept, now: moment) }
+      sound.commit(after: old?.inSpare, while: writers)
+      if manifest.replaced != nil || sound.kept?.contents.epoch != contents.epoch { sound.forget() }
+      manifest.sound = sound
       let isSame = isUnchanged && manifest.replaced == nil && old?.contents.idsWithData == contents.idsWithData
       manifest.copy = ReplicaManifest.Copy(
         contents: contents, trees: isSame ? old?.trees ?? [] : [.incoming],
         files: contents.idsWithData.filter { type(of: $0, in: .incoming) == S_IFREG }, confirmedAt: moment, wal: wal)
+      if manifest.copy?.trees == [.incoming] { manifest.copy?.soundAt = sound.wayBack?.confirmedAt }
     }
     try Self.makeDirectory(path)
     if !isUnchanged { try await VolumeDirectories.syncFileSystem(of: path) }

@@ -20,6 +20,13 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
     var confirmedAt: NodeTime
     /// The streamed log of a database that continues this copy.
     var wal: ReceivedWAL.Continuation?
+    /// The time of the different, sound copy that was kept when this one was made.
+    var soundAt: NodeTime?
+
+    /// The copy as the spare tree holds it once the next one is complete. Its log is deleted then.
+    var inSpare: Copy? {
+      trees.contains(.spare) ? Copy(contents: contents, trees: [.spare], files: files, confirmedAt: confirmedAt) : nil
+    }
 
     func replica(at now: NodeTime) -> Replica {
       var replica = Replica(epoch: contents.epoch, generation: contents.generation)
@@ -30,6 +37,7 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
       replica.confirmedAt = confirmedAt.date
       replica.age = now.elapsed(since: confirmedAt)
       replica.isAgeEstimated = now.boot != confirmedAt.boot
+      replica.soundAt = soundAt?.date
       return replica
     }
   }
@@ -52,12 +60,20 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
   /// Identifies the last finished transfer into `incoming`. See `SentIndex`.
   var token: UInt64?
   var copy: Copy?
+  /// Nil in a manifest of 0.8.0.
+  var sound: SoundCopy<Copy>?
   var replaced: Replaced?
   /// The volume that each group member becomes, keyed by its data id on the primary. Nil until a promotion has begun.
   var targets: [String: Target]?
 
   /// Maps each data id on the primary to the new data id on this node. Omits data that goes to the trash.
   var promotedIDs: [String: String] { targets?.filter { $0.value.record.deletedAt == nil }.mapValues(\.dataID) ?? [:] }
+
+  /// Stops counting `incoming` as complete. What the spare tree holds is then the copy.
+  mutating func dropIncoming() {
+    copy?.trees.removeAll { $0 == .incoming }
+    if copy?.trees.isEmpty == true { copy = sound?.kept }
+  }
 
   /// Nil when the file is missing, damaged or of an unknown version.
   static func read(_ file: String) -> ReplicaManifest? {

@@ -50,7 +50,7 @@ enum RsyncJail {
     let shell = ["sh", "-c", script, "sh", side.rawValue, tree.path, "\(identity.device):\(identity.inode)"]
     var command = ChildCommand("unshare", unshare + shell + program)
     command.environment = ["LC_ALL": "C"]
-    command.priority = .background
+    command.priority = ThreadPriority.isUrgent ? .urgent : .background
     command.remedy = "install util-linux"
     return command
   }

@@ -164,7 +164,7 @@ package struct RestoredData: Sendable {
     if directories.exists(staged.id) { try await directories.trash.add(volume) }
     try await Program.removeTree(staged.work)
     guard directories.trash.contains(staged.id) else { return "" }
-    return "\(subject) are in the trash for up to 7 days; to get them as a volume: warren volume undelete \(staged.id)"
+    return "\(subject) are in the trash for 7 days; to get them as a volume: warren volume undelete \(staged.id)"
   }
 
   /// Moves the directory into a volume, or copies it if it is on another file system.

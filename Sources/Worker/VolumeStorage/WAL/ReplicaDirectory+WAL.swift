@@ -153,6 +153,7 @@ extension ReplicaDirectory {
   }
 
   private func makeBothTrees(of copy: ReplicaManifest.Copy) async throws {
+    try await releaseSoundCopy()
     _ = try await begin(epoch: copy.contents.epoch, keepsCopy: true, now: .now)
     if copy.trees.contains(.incoming) { return }
     // rsync writes to this tree too, so an index of it from an earlier call would be wrong.

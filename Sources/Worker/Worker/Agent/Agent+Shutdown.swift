@@ -2,6 +2,8 @@ import ClusterModel
 import Logging
 
 extension Agent {
+  package func expectStop() async { await reconcilers.expectStop() }
+
   /// Flags the coming reboot in all further reports, so that the leader does not conclude that the node is back.
   package func expectShutdown() async {
     reboot = OrderedRestart(.reboot, deadline: .epoch)

@@ -105,7 +105,7 @@ package actor Agent {
 
   var runningTasks: [ClusterTask] { latestTasks.filter { $0.status.state == .running } }
 
-  var latestTasks: [ClusterTask] {
+  package var latestTasks: [ClusterTask] {
     supervisors.values.map { supervisor in
       var task = supervisor.firstTask
       task.status = latestStatus(of: supervisor)

@@ -21,6 +21,8 @@ struct BackupJob: Sendable {
 
   /// The time limit of a dump command. Without it, a hung command would block the node's other backups forever.
   private static let dumpTimeout = Duration.seconds(12 * 3600)
+  /// The size up to which data is saved without a backup setting.
+  private static let implicitLimit: Int64 = 20 << 30
 
   let plan: BackupPlan
   var restic: Restic
@@ -30,6 +32,8 @@ struct BackupJob: Sendable {
   let progress: @Sendable (BackupProgress) -> Void
   /// The last good snapshot of each volume, by the volume's id.
   var parents: [VolumeID: BackupSnapshot] = [:]
+  /// Where the shares and devices of the current moment are mounted.
+  var mountPoints: [VolumeID: String] = [:]
   private let uploads = NIOLockedValueBox<[Upload]>([])
 
   mutating func run() async {
@@ -47,9 +51,17 @@ struct BackupJob: Sendable {
       try await restic.openForUploads()
       parents = try await findParents()
     } catch { return await fail(plan.items, error) }
-    for planned in plan.groups {
-      let group = await withoutRepository(planned)
-      do { try await save(group) } catch { await fail(group, error) }
+    for moment in plan.moments {
+      var admitted: [(item: Item, bytes: Int64)] = []
+      for item in moment {
+        do {
+          if item.volume.needsMount { mountPoints[item.volume.id] = try await copies.mount(item.volume, for: plan.id) }
+          if let bytes = try await admit(item) { admitted.append((item, bytes)) }
+        } catch { await fail([item], Self.offeringOptOut(of: item, error)) }
+      }
+      await save(moment: admitted.sorted { $0.bytes < $1.bytes }.map(\.item))
+      for point in mountPoints.values { await copies.unmount(point) }
+      mountPoints = [:]
     }
     await confirm(uploads.withLockedValue { $0 })
   }
@@ -92,7 +104,7 @@ struct BackupJob: Sendable {
   }
 
   private func succeed(_ upload: Upload, as saved: Restic.Saved) async {
-    let sharesDisk = try? await copies.withLiveData(of: upload.item.data) { restic.sharesDisk(with: $0) }
+    let sharesDisk = try? await copies.withLiveData(of: data(of: upload.item)) { restic.sharesDisk(with: $0) }
     let record = await ledger.update(plan.blankRecord(of: upload.item)) {
       $0.succeed(at: upload.claim.snapshot.time)
       $0.snapshotID = saved.id
@@ -105,22 +117,77 @@ struct BackupJob: Sendable {
     progress(BackupProgress(upload.item.volume.backupName, result: record))
   }
 
-  /// Fails each item whose path contains the backup repository, because every backup would then include the earlier
-  /// backups.
-  /// - Returns: the remaining items.
-  private func withoutRepository(_ group: [Item]) async -> [Item] {
-    guard restic.repository.hasPrefix("/") else { return group }
-    let repository = URL(filePath: restic.repository).resolvingSymlinksInPath().path
-    var rest = group
-    for item in group where item.volume.hostPath != nil && item.policy.method != .command {
-      guard let path = try? await copies.withLiveData(of: item.data, { $0 }), repository.isWithin(path) else {
-        continue
-      }
-      let advice = "move the repository, or opt out with 'warren volume update \(item.volume.backupName) --no-backup'"
-      await fail([item], WarrenError(.failedPrecondition, "\(path) contains the repository; \(advice)"))
-      rest.removeAll { $0.volume.id == item.volume.id }
+  /// Checks an item before anything is copied.
+  /// - Returns: its size, which is measured only if it is implicit; nil if this has recorded its result already.
+  private func admit(_ item: Item) async throws -> Int64? {
+    let volume = item.volume
+    if await holdsRepository(item) {
+      if item.isImplicit { return await skip(item) { $0.exclude(because: "it holds the repository") } }
+      let advice = "move the repository, or opt out with '\(volume.backupCommand("--no-backup"))'"
+      throw WarrenError(.failedPrecondition, "\(volume.backupName) contains the repository; \(advice)")
     }
-    return rest
+    guard item.isImplicit else { return 0 }
+    switch try await copies.extent(of: data(of: item), limit: Self.implicitLimit) {
+    case .special: return await skip(item) { $0.exclude(because: "it is a socket, a pipe or a device") }
+    case .ownState: return await skip(item) { $0.exclude(because: "it holds Warren's own state") }
+    case .files(let bytes) where bytes <= Self.implicitLimit: return bytes
+    case .files:
+      let problem = "it has more than \(ByteCount.text(Self.implicitLimit)), and no backup setting"
+      return await skip(item) {
+        $0.fail("\(problem); \(volume.backupChoices(withCopy: true))")
+        // A retry would not help, and would copy the rest of its moment again.
+        BackupTiming.skipRetries(of: &$0)
+      }
+    }
+  }
+
+  private func skip(_ item: Item, _ result: @Sendable (inout BackupRecord) -> Void) async -> Int64? {
+    progress(BackupProgress(item.volume.backupName, result: await ledger.update(plan.blankRecord(of: item), result)))
+    return nil
+  }
+
+  /// Whether every backup of the item would include the earlier backups. Only the node can follow symbolic links.
+  private func holdsRepository(_ item: Item) async -> Bool {
+    guard restic.repository.hasPrefix("/"), item.volume.hostPath != nil, item.policy.method != .command else {
+      return false
+    }
+    let repository = URL(filePath: restic.repository).resolvingSymlinksInPath().path
+    return (try? await copies.withLiveData(of: data(of: item)) { repository.isWithin($0) }) == true
+  }
+
+  /// Saves the items from one copy. While that fails, it gives up the largest optional item, so that such an item never
+  /// costs the others their backup.
+  /// - Parameter moment: sorted by size.
+  private func save(moment: [Item]) async {
+    var rest = plan
+    rest.items = moment
+    while let index = rest.items.lastIndex(where: \.isOptional) {
+      do { return try await save(rest.items) } catch {
+        let item = rest.items.remove(at: index)
+        await fail([item], Self.offeringOptOut(of: item, error))
+      }
+    }
+    for group in rest.groups {
+      do {
+        do { try await save(group) } catch let error as WarrenError where error.code == .resourceExhausted {
+          // The kept copies of other data may have taken the room.
+          await copies.removeIdleCopies()
+          try await save(group)
+        }
+      } catch { await fail(group, error) }
+    }
+  }
+
+  private static func offeringOptOut(of item: Item, _ error: any Error) -> any Error {
+    guard item.isOptional, let error = error as? WarrenError else { return error }
+    let advice = "to leave it out, set 'backup: false', or run: \(item.volume.backupCommand("--no-backup"))"
+    return WarrenError(error.code, "\(error.message); \(advice)")
+  }
+
+  private func data(of item: Item) -> CopiedData {
+    var data = CopiedData(item.volume)
+    data.mountPoint = mountPoints[item.volume.id]
+    return data
   }
 
   /// Backs up one group of items. A group has a single item unless its backup method is `copy`.
@@ -132,7 +199,8 @@ struct BackupJob: Sendable {
     guard let item = group.first else { return }
     switch item.policy.method {
     case .off, .copy: try await copy(group)
-    case .live: try await copies.withLiveData(of: item.data) { await upload($0, of: item, as: snapshot(.live, now())) }
+    case .live:
+      try await copies.withLiveData(of: data(of: item)) { await upload($0, of: item, as: snapshot(.live, now())) }
     case .command: try await dump(item)
     }
   }
@@ -141,7 +209,7 @@ struct BackupJob: Sendable {
     report("copying", of: group)
     let since = lastUpload(of: group)
     let limit = plan.destination.maxFreeze
-    try await copies.withCopy(of: group.map(\.data), maxFreeze: limit, comparingSince: since) { copy in
+    try await copies.withCopy(of: group.map(data), maxFreeze: limit, comparingSince: since) { copy in
       var shared = snapshot(.copy, copy.takenAt)
       shared.members = group.count
       for item in group {
@@ -176,7 +244,7 @@ struct BackupJob: Sendable {
     let service = item.service.isEmpty ? nil : item.service
     do {
       try await withDeadline(Self.dumpTimeout) {
-        try await copies.withDump(of: item.data, command: item.policy.command, service: service) {
+        try await copies.withDump(of: data(of: item), command: item.policy.command, service: service) {
           await upload($0, of: item, as: shared)
         }
       }
@@ -239,8 +307,4 @@ struct BackupJob: Sendable {
   private func report(_ step: String, of items: [Item]) {
     for item in items { progress(BackupProgress(item.volume.backupName, step: step)) }
   }
-}
-
-extension BackupPlan.Item {
-  fileprivate var data: CopiedData { CopiedData(volume) }
 }

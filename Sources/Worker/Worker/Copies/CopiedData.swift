@@ -7,6 +7,8 @@ package struct CopiedData: Hashable, Sendable {
   package var name: String
   /// The host path of the directory or file; nil for a volume that is stored in Warren's data directory.
   package var hostPath: String?
+  /// Where `DataCopying.mount` has mounted a share or a device.
+  package var mountPoint: String?
 }
 
 extension CopiedData {

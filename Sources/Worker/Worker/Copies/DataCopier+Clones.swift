@@ -28,11 +28,6 @@ extension DataCopier {
     if isDiskLow { try await purge(yielding) }
   }
 
-  /// Returns when the disk is low, so that the trash is about to lose an entry.
-  func waitUntilTrashIsAtRisk() async throws {
-    while !isDiskLow || directories.trash.ids.isEmpty { try await Task.sleep(for: .seconds(1)) }
-  }
-
   private var isDiskLow: Bool { DiskSpace(of: directories.trash.root)?.isLow == true }
 
   private func copy(_ originals: [String: OriginalData], as clones: [DataClone], maxFreeze: Duration) async throws {

@@ -14,6 +14,7 @@ package struct DataCopier: DataCopying {
 
   let store: CopyStore
   let directories: VolumeDirectories
+  private let mounter: VolumeMounter
   let containers: Containers
   let logger: Logger
   let users = NIOLockedValueBox(DataUsers())
@@ -30,6 +31,7 @@ package struct DataCopier: DataCopying {
   ) {
     store = volumes.copies
     directories = volumes.mounter.directories
+    mounter = volumes.mounter
     self.containers = containers
     self.now = now
     self.logger = logger
@@ -90,8 +92,7 @@ package struct DataCopier: DataCopying {
     throw WarrenError(.failedPrecondition, "the copy keeps differing from the data in \(names); check the node's disk")
   }
 
-  /// Removes all copies that are not in use. This is safe, because they exist only to speed up the next backup.
-  func removeIdleCopies() async { try? await store.removeIdle { _ in false } }
+  package func removeIdleCopies() async { try? await store.removeIdle { _ in false } }
 
   /// Makes the copies and passes them to `body`. If needed, freezes the writing containers for the last copying pass.
   /// - Parameter originals: the data to copy, keyed by the id under which each copy is stored.
@@ -134,29 +135,40 @@ package struct DataCopier: DataCopying {
     try await body(try await locate(data).path)
   }
 
+  package func extent(of data: CopiedData, limit: Int64) async throws -> DataExtent {
+    try await DataExtent(of: try await locate(data), limit: limit, beside: directories)
+  }
+
+  package func mount(_ volume: ClusterVolume, for user: String) async throws -> String {
+    try await mounter.mount(volume, for: user)
+  }
+
+  package func unmount(_ point: String) async { await mounter.unmount(point) }
+
   package func keepCopies(of dataIDs: Set<String>) { kept.withLockedValue { $0 = dataIDs } }
 
-  /// Writes an archive of a volume. If the volume has writers, the archive is read from a point-in-time copy when one
-  /// can be made. Otherwise it is read from the live volume.
-  func export(_ id: String, to write: ArchiveWriter) async throws -> ExportConsistency {
+  /// Writes an archive of one moment of a volume. If the volume has writers, it is read from a point-in-time copy.
+  func export(_ id: String, to write: ArchiveWriter) async throws {
     let original = try await locate(CopiedData(dataID: id, name: "the volume"))
     let watch = users.withLockedValue { $0.beginWatch(of: [original.path], blockingWriters: false) }
     defer { users.withLockedValue { $0.endWatch(watch) } }
-    var obstacle: String?
-    if !hasAdopted.withLockedValue({ $0 }) {
-      obstacle = "its node has not reached containerd yet"
-    } else if !users.withLockedValue({ $0.writers(of: [original.path]).isEmpty }) {
+    guard hasAdopted.withLockedValue({ $0 }) else {
+      throw ExportConsistency.refusal(because: "its node has not reached containerd yet")
+    }
+    guard users.withLockedValue({ $0.writers(of: [original.path]).isEmpty }) else {
       let freeze: CopyStore.Freeze = { _ = try await whileFrozen([original], limit: Self.exportFreeze, $0) }
-      guard let failure = try await store.export(original, freeze: freeze, to: write) else { return .consistent }
-      obstacle = failure.message
+      guard let failure = try await store.export(original, freeze: freeze, to: write) else { return }
+      throw ExportConsistency.refusal(because: failure.message)
     }
     try await directories.export(id, mayChange: true, to: write)
-    if let obstacle { return .live(reason: obstacle) }
-    return users.withLockedValue { $0.sawWriter(during: watch) } ? .live(reason: "a task started") : .consistent
+    if users.withLockedValue({ $0.sawWriter(during: watch) }) {
+      throw ExportConsistency.refusal(because: "a task started meanwhile")
+    }
   }
 
   package func locate(_ data: CopiedData) async throws -> OriginalData {
-    let original = try await store.locate(data.dataID, name: data.name, hostPath: data.hostPath)
+    var original = try await store.locate(data.dataID, name: data.name, hostPath: data.mountPoint ?? data.hostPath)
+    if data.mountPoint != nil { original.pathOfWriters = await store.realPath(store.dataPath(of: data.dataID) ?? "") }
     if let path = data.hostPath ?? store.dataPath(of: data.dataID) { try await requireCurrentMounts(within: path) }
     return original
   }
@@ -182,7 +194,7 @@ package struct DataCopier: DataCopying {
   private func whileFrozen(
     _ originals: [OriginalData], limit: Duration, _ work: @escaping @Sendable () async throws -> Void
   ) async throws -> Duration {
-    let paths = originals.map(\.path)
+    let paths = originals.map { $0.pathOfWriters ?? $0.path }
     let names = originals.map(\.name).sorted().joined(separator: ", ")
     let watch = users.withLockedValue { $0.beginWatch(of: paths, blockingWriters: true) }
     defer { users.withLockedValue { $0.endWatch(watch) } }

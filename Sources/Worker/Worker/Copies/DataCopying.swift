@@ -1,4 +1,5 @@
 package import ClusterModel
+package import VolumeStorage
 
 /// Lets backups read this node's data while the services that use the data keep running.
 ///
@@ -26,6 +27,15 @@ package protocol DataCopying: Sendable {
   func withLiveData<Value: Sendable>(
     of data: CopiedData, _ body: @Sendable (_ path: String) async throws -> Value
   ) async throws -> Value
+
+  func extent(of data: CopiedData, limit: Int64) async throws -> DataExtent
+
+  /// Mounts a volume that `needsMount`, and returns the mount point. See `VolumeMounter.mount`.
+  func mount(_ volume: ClusterVolume, for user: String) async throws -> String
+  func unmount(_ point: String) async
+
+  /// Removes all copies that are not in use. This is safe, because they exist only to speed up the next backup.
+  func removeIdleCopies() async
 
   /// Sets which volumes and paths keep their copy after a backup, so that the next backup copies only the changes.
   func keepCopies(of dataIDs: Set<String>) async

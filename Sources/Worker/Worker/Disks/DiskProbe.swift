@@ -59,8 +59,7 @@ package final class DiskProbe: Sendable {
       let directory = access("\(path)/.", F_OK) == 0 ? path : URL(filePath: path).deletingLastPathComponent().path
       // This waits for a frozen file system, and writes nothing.
       rmdir("\(directory)/.warren-\(UUID().uuidString)")
-      // A write would keep an idle disk from spinning down. One that has stalled has requests in flight.
-      if disk.isOwn || isBusy { clinux_probe_write(directory) }
+      if disk.takesProbeWrite(isBusy: isBusy) { clinux_probe_write(directory) }
     }
   }
 }

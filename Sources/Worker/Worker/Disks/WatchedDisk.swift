@@ -27,11 +27,28 @@ package struct WatchedDisk: Sendable {
   package private(set) var space: DiskSpace
   /// Identifies the disk in reports: the first of Warren's directories on it, or else its first mount point.
   package let directory: String
+  private var hasFencedData = false
+
+  private init(_ place: Place, directory: String) {
+    places = [place]
+    space = place.space
+    self.directory = directory
+  }
 
   package var isOwn: Bool { places.contains(where: \.isOwn) }
   /// The name under which the usage history records the disk.
   var historyName: String { "/disk-\(directory.stableHash)" }
   var services: [String] { Set(places.flatMap(\.services)).sorted() }
+
+  /// Whether a probe writes to the disk. That keeps an idle disk from spinning down, so it needs a reason: requests in
+  /// flight, which Btrfs and ZFS do not show, or data whose failover depends on the answer.
+  func takesProbeWrite(isBusy: Bool) -> Bool { isOwn || isBusy || hasFencedData }
+
+  func noting(fencedPaths: [String]) -> WatchedDisk {
+    var disk = self
+    disk.hasFencedData = places.contains { place in fencedPaths.contains { place.path.overlaps(path: $0) } }
+    return disk
+  }
 
   /// - Parameter now: the value for `ranOutAt`, if the disk has run out of space.
   /// - Returns: nil if the disk has room, and will not be full soon.
@@ -73,7 +90,7 @@ package struct WatchedDisk: Sendable {
       } else if place.isOwn || !place.services.isEmpty {
         // A directory with a quota has the same mount point as the rest of its file system.
         let usesPath = place.isOwn || disks.contains { $0.directory == place.mount.point }
-        disks.append(Self(places: [place], space: place.space, directory: usesPath ? place.path : place.mount.point))
+        disks.append(Self(place, directory: usesPath ? place.path : place.mount.point))
       }
     }
     return disks

@@ -34,6 +34,8 @@ package actor FenceKeeper {
     for name in markers.names { fences[name] = Fence() }
   }
 
+  /// Whether the namespace may still have rules.
+  func exists(_ namespace: String) -> Bool { fences[namespace] != nil }
   func isArmed(_ namespace: String) -> Bool { fences[namespace]?.written != nil }
   func isOpen(_ namespace: String) -> Bool { isArmed(namespace) && fences[namespace]?.written != .close }
 

@@ -16,6 +16,7 @@ import WarrenProto
 /// - When a task's fence has to close, its container is also stopped.
 /// - A container that writes to shared storage also has a kill timer, which follows its fence.
 /// - At the machine's shutdown, `giveBack` tells the standby's node that its copy is final.
+/// - Before the daemon alone stops, the leader is asked for a manual plan. Only that plan lifts a fence.
 /// - If a standby plan disappears, these rules still apply until the leader confirms that the task's data is current.
 package actor LeaseReconciler: NodeReconciler {
   package typealias AskLeader = @Sendable ([LeaseRequest]) async throws -> [LeaseAnswer]
@@ -37,6 +38,8 @@ package actor LeaseReconciler: NodeReconciler {
   }
 
   private static let pollInterval = Duration.milliseconds(50)
+  /// How long a daemon that stops waits for its fences to be lifted; enough for an election.
+  private static let stopWait = Duration.seconds(5)
 
   private let startedAt: Timestamp?
   private let journal: Journal
@@ -127,7 +130,7 @@ package actor LeaseReconciler: NodeReconciler {
   /// Whether all containers that write to the plan's data are fenced. Only then may an automatic failover promote a
   /// copy of the data. Waits a few seconds for the first lease to be granted.
   package func isFenced(_ plan: StandbyPlan) async -> Bool {
-    guard plan.policy.failover == .auto, !plan.isTemporary else { return false }
+    guard plan.policy.failover.hasFence, !plan.isTemporary else { return false }
     for _ in 0..<25 {
       if await isFencedNow(plan) { return true }
       guard (try? await clock.sleep(for: .milliseconds(200))) != nil else { break }
@@ -197,6 +200,45 @@ package actor LeaseReconciler: NodeReconciler {
     }
     if await fences.isOpen(namespace) { return nil }
     return await fences.failure(of: namespace).map { "its fence cannot be set up: \($0)" } ?? "waiting for its fence"
+  }
+}
+
+// The daemon's orderly stop.
+extension LeaseReconciler {
+  package func expectStop() async {
+    let groups = table.leases.filter(\.value.holder.terms.isAutomatic).map(\.key)
+    guard let startedAt, !groups.isEmpty else { return }
+    let lifted = try? await withDeadline(Self.stopWait, clock: clock) { try await self.lift(groups, for: startedAt) }
+    for group in groups {
+      if lifted?.contains(group) == true {
+        logger.notice("fence.lifted", metadata: ["group": "\(group)"])
+      } else {
+        logger.warning("fence.stays", metadata: ["group": "\(group)", "next": "its writers are cut off in 12 s"])
+      }
+    }
+  }
+
+  /// - Returns: the groups whose writers have no fence any more.
+  private func lift(_ groups: [String], for daemon: Timestamp) async throws -> [String] {
+    while true {
+      if let answers = try? await askLeader(groups.map { .pause(group: $0, daemon: daemon) }) {
+        let paused = zip(groups, answers).filter { $0.1 == .granted }.map(\.0)
+        for group in paused {
+          while await hasFence(group) { try await clock.sleep(for: Self.pollInterval) }
+        }
+        return paused
+      }
+      try await clock.sleep(for: Self.pollInterval * 4)
+    }
+  }
+
+  private func hasFence(_ group: String) async -> Bool {
+    guard let lease = table.leases[group] else { return false }
+    for container in containers.values where lease.covers(container.value.task) {
+      if container.killTimer != nil { return true }
+      for namespace in container.namespaces where await fences.exists(namespace) { return true }
+    }
+    return lease.holder.terms.isAutomatic
   }
 }
 

@@ -106,6 +106,7 @@ struct LeaseTable {
     case .lease(let group, _):
       guard let asked = round.plans[group]?.group.leaseTerms else { return }
       leases[group]?.holder.take(answer, from: role, asked: asked, askedAt: round.askedAt)
+    case .pause: break
     case .release(let task, let data):
       guard let use = leased.first(where: { $0.task == task.rawValue && $0.dataID == data }) else { return }
       if answer == .superseded { superseded.insert(use) } else { superseded.remove(use) }

@@ -14,6 +14,7 @@ package struct WorkerOperations: NodeOperations {
   package let backups: (any BackupOperations)?
   package let replicas: (any ReplicaOperations)?
   package let leases: (any LeaseOperations)?
+  private let replication: ReplicationReconciler?
   private let cluster: ClusterRouting?
   private let prober: PortProber?
   private let address: AddressReconciler?
@@ -37,6 +38,7 @@ package struct WorkerOperations: NodeOperations {
     self.copies = copies
     self.backups = backups
     self.replicas = replicas
+    replication = replicas
     leases = grantor
     self.cluster = cluster
     self.prober = prober
@@ -170,7 +172,9 @@ package struct WorkerOperations: NodeOperations {
 
   /// The disks that the node and its services write to, and the services' paths whose file system does not answer.
   package func disks() async -> (disks: [WatchedDisk], silent: [String: Set<String>]) {
-    await WatchedDisk.find(own: directories(), paths: agent.tasks.writersByPath(in: volumes.directories))
+    let found = await WatchedDisk.find(own: directories(), paths: agent.tasks.writersByPath(in: volumes.directories))
+    let fenced = await replication?.fencedPaths ?? []
+    return (found.disks.map { $0.noting(fencedPaths: fenced) }, found.silent)
   }
 
   /// The directory of the node's volumes, and the services that write to them. It reads no disk.
@@ -195,9 +199,12 @@ package struct WorkerOperations: NodeOperations {
   package func exportVolume(
     _ data: String, exclusive: Bool, to write: ArchiveWriter
   ) async throws -> ExportConsistency {
-    guard exclusive else { return try await copies.export(data, to: write) }
-    try await agent.awaitRelease(of: data, exceptByStoppedTasks: true)
-    try await volumes.directories.export(data, mayChange: false, to: write)
+    if exclusive {
+      try await agent.awaitRelease(of: data, exceptByStoppedTasks: true)
+      try await volumes.directories.export(data, mayChange: false, to: write)
+    } else {
+      try await copies.export(data, to: write)
+    }
     return .consistent
   }
 
@@ -299,8 +306,7 @@ extension WorkerOperations {
   }
 
   package func guardReserve(from stack: String) async throws {
-    let watch = ReserveWatch(directories: await directories())
-    try await firstToEnd(watch.waitUntilReached, copies.waitUntilTrashIsAtRisk)
+    try await ReserveWatch(directories: await directories()).waitUntilReached()
     for container in await agent.containers(ofDrill: stack) { runtime.containerStore.suspend(container) }
   }
 }

@@ -17,6 +17,7 @@ package final class PeerChannel: NodeReconciler {
     var peers: [String: MeshPeer] = [:]
     var handlers: [PeerHandshake.Purpose: Handler] = [:]
     var handshakes: [NodeID: Int] = [:]
+    var roundTrips: [NodeID: Duration] = [:]
   }
 
   private static let timeoutSeconds = 5
@@ -92,8 +93,14 @@ package final class PeerChannel: NodeReconciler {
     let connection = connection(try Socket(AF_INET, .stream), with: remote)
     try await connection.connect(from: local, to: RawAddress(remote, port: port))
     try await PeerHandshake(purpose: purpose, group: plan.id).offer(on: connection, key: plan.key)
+    if let trip = connection.socket.shortestRoundTrip {
+      state.withLockedValue { $0.roundTrips[peer] = min(trip, $0.roundTrips[peer] ?? trip) }
+    }
     return connection
   }
+
+  /// The shortest round trip of this daemon's connections to the peer.
+  func roundTrip(to peer: NodeID) -> Duration? { state.withLockedValue { $0.roundTrips[peer] } }
 
   private func connection(_ socket: Socket, with remote: IPv4Address) -> PeerConnection {
     socket.setTimeout(seconds: Self.timeoutSeconds)

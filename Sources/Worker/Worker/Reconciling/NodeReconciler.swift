@@ -44,6 +44,9 @@ package protocol NodeReconciler: Sendable {
   /// Adds this reconciler's facts to the node description that is reported to the managers.
   func describe(_ node: NodeDescription) async -> NodeDescription
 
+  /// Called before the daemon stops in order, while the machine and its containers go on.
+  func expectStop() async
+
   /// Called when the machine begins to shut down, before its containers stop.
   func expectShutdown() async
 
@@ -70,6 +73,7 @@ extension NodeReconciler {
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws {}
   package func describe(_ node: NodeDescription) async -> NodeDescription { node }
   package func login(for image: String) async -> RegistryLogin? { nil }
+  package func expectStop() async {}
   package func expectShutdown() async {}
   package func shutDown(isIdle: @escaping @Sendable () async -> Bool) async {}
   package func leave() async {}

@@ -14,13 +14,18 @@ struct ReplicaReceiver: Sendable {
   /// Receives the copy. The caller has already read the `begin` message.
   func run() async throws {
     try Rsync.requireProgram()
+    let isReady = directory.replica(at: .now).map { plan.group.isWhole($0) && plan.group.isReady($0) } == true
+    try await ThreadPriority.$isUrgent.withValue(!isReady && !plan.isTemporary) { try await receiveCopy() }
+  }
+
+  private func receiveCopy() async throws {
     let token = try await directory.begin(epoch: plan.epoch, keepsCopy: !plan.isTemporary, now: .now)
     // Read this node's clock before answering. The primary reads its data only after the answer, so the replica never
     // appears newer than it is, whatever the primary's clock says.
     let moment = NodeTime.now
     let hasSpare = directory.hasSpare
     let walStart = directory.walStart
-    try await link.send(.ready(token: token, checks: true))
+    try await link.send(.ready(token: token, checks: true, isUrgent: ThreadPriority.isUrgent))
     // The primary sends its next message after it has taken its copy.
     var takenBy: NodeTime?
     while true {
@@ -34,10 +39,11 @@ struct ReplicaReceiver: Sendable {
         try await link.send(.digests(list: list))
         continue
       case .syncBase(let id, let base): try await directory.setSyncBase(base, of: try member(id).dataID)
-      case .commit(let sizes, let identities, let isFenced, let token):
+      case .commit(let sizes, let identities, let isFenced, let token, let writers):
         let contents = sizes.map { self.contents($0, identities, isFenced: isFenced) }
         let wal = try await walStart?.continuation(ofCopyBefore: takenBy ?? .now)
-        return try await directory.commit(contents, token: token, moment: moment, wal: wal)
+        return try await directory.commit(
+          contents, token: token, moment: moment, wal: wal, writers: writers ?? .healthy)
       default: throw ReplicationMessage.unexpected
       }
       try await link.send(.done)

@@ -43,6 +43,7 @@ struct ReplicaSender: Sendable {
     let link: ReplicationLink
     let token: UInt64?
     let isFenced: Bool
+    let writers: WriterHealth
     let check: ReplicaCheck
   }
 
@@ -56,6 +57,7 @@ struct ReplicaSender: Sendable {
   let isFenced: @Sendable (StandbyPlan) async -> Bool
   let report: FetchReport
   var options = Options()
+  var writers: @Sendable () async -> WriterHealth = { .atRest }
 
   /// Sends the copy. No container is frozen until the receiver has said that it is ready.
   func send(_ method: Method) async throws -> Outcome {
@@ -63,16 +65,18 @@ struct ReplicaSender: Sendable {
     return try await ReplicationLink.run(over: try await connect(for: .replication)) { link in
       let isFenced = plan.isTemporary ? false : await isFenced(plan)
       let answer = try await link.ask(.begin(epoch: plan.epoch, generation: plan.generation, dataIDs: plan.dataIDs))
-      guard case .ready(let token, let checks) = answer else { throw ReplicationMessage.unexpected }
+      guard case .ready(let token, let checks, let isUrgent) = answer else { throw ReplicationMessage.unexpected }
       guard checks == true else {
         throw WarrenError(.unimplemented, "the standby's node is too old to verify a copy; upgrade Warren there")
       }
       let originals = try await locate()
       let behindCopies = method == .live || method == .stopped ? [:] : originals
       let check = ReplicaCheck(link: link, store: store, originals: behindCopies, isAtRest: options.isFinal)
-      let session = Session(link: link, token: token, isFenced: isFenced, check: check)
-      guard case .copy(let maxFreeze) = method else { return try await send(originals, method, session) }
-      return try await withCopy(of: originals, maxFreeze: maxFreeze) { try await send($0, method, session) }
+      let session = Session(link: link, token: token, isFenced: isFenced, writers: await writers(), check: check)
+      return try await ThreadPriority.$isUrgent.withValue(isUrgent == true) {
+        guard case .copy(let maxFreeze) = method else { return try await send(originals, method, session) }
+        return try await withCopy(of: originals, maxFreeze: maxFreeze) { try await send($0, method, session) }
+      }
     }
   }
 
@@ -160,7 +164,10 @@ struct ReplicaSender: Sendable {
     }
     let sizes = method == .live ? nil : scans.mapValues(\.allocatedBytes)
     let identities = trees.compactMapValues(\.identity)
-    try await link.tell(.commit(sizes: sizes, identities: identities, isFenced: session.isFenced, token: next))
+    // Look again, because damage that the copy has caught may have ended its writer only since.
+    let health = max(session.writers, await writers())
+    try await link.tell(
+      .commit(sizes: sizes, identities: identities, isFenced: session.isFenced, token: next, writers: health))
     if !isUnchanged { try await store.save(SentIndex(fingerprints, token: next), of: plan.id) }
     return Outcome(
       isFenced: session.isFenced, changedBytes: changed.isEmpty ? nil : total,

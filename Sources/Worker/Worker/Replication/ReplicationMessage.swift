@@ -10,8 +10,8 @@ import VolumeStorage
 enum ReplicationMessage: Codable, Sendable {
   case begin(epoch: UInt64, generation: UInt64, dataIDs: Set<String>)
   /// The token identifies the receiver's last transfer (see `SentIndex`). `checks` says that the receiver answers
-  /// `check`; the sender refuses a receiver that does not.
-  case ready(token: UInt64?, checks: Bool?)
+  /// `check`; the sender refuses a receiver that does not. `isUrgent` says that the data has no ready standby.
+  case ready(token: UInt64?, checks: Bool?, isUrgent: Bool?)
   case volume(id: String, sizeBytes: Int64)
   case files(list: [ListedFile])
   /// If both ends set `blocks`, a `BlockTransfer` runs on the file connection before rsync. An outdated worker of 0.4.0,
@@ -23,8 +23,9 @@ enum ReplicationMessage: Codable, Sendable {
   case digests(list: [Data])
   case syncBase(id: String, base: FileTree)
   /// `sizes` is keyed by data id, and omits volumes that have never had data. It is nil after a live pass, whose files
-  /// are not from one point in time.
-  case commit(sizes: [String: Int64]?, identities: [String: String], isFenced: Bool, token: UInt64)
+  /// are not from one point in time. `writers` is their worst state during the transfer; 0.8.0 omits it.
+  case commit(
+    sizes: [String: Int64]?, identities: [String: String], isFenced: Bool, token: UInt64, writers: WriterHealth?)
   case done
   /// On a connection of its own, the standby's node asks for a stream of the database's log. The answer is `server`
   /// or `noStream`. It then repeats `stream`, which is answered with `done` or `noStream`.

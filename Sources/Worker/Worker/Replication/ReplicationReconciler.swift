@@ -1,5 +1,6 @@
 package import ClusterModel
 package import Logging
+import NIOConcurrencyHelpers
 import VolumeStorage
 
 /// Keeps standby copies up to date. It follows the journaled plans, so it needs no manager. See docs/design/copies.md.
@@ -25,7 +26,11 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     }
   }
 
+  package typealias ListTasks = @Sendable () async -> [ClusterTask]
+
   private let node: NodeID
+  private let peers: PeerChannel
+  private let listTasks: NIOLockedValueBox<ListTasks>
   private let store: ReplicaStore
   private let feeder: ReplicaFeeder
   private let keeper: ReplicaKeeper
@@ -38,6 +43,12 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   private var hasAllPlans = false
   private var isWatchingDisks = false
   private var nextDiskCheck = Duration.zero
+
+  /// The host paths of this node whose writers have a fence.
+  var fencedPaths: [String] {
+    plans.values.filter { $0.group.primary == node && $0.group.policy.failover.hasFence }.flatMap(\.volumes)
+      .compactMap(\.hostPath)
+  }
 
   /// - Parameters:
   ///   - probe: tells whether this node's disks finish writes.
@@ -53,10 +64,17 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     walSource = databases?.source
     walStreams = databases.map { WALStreams(store: store, peers: peers, containers: $0.containers, logger: logger) }
     let keeper = ReplicaKeeper(store: store, probe: probe, streams: walStreams, logger: logger)
-    let feeder = ReplicaFeeder(source: source, store: store, logger: logger) {
-      ReplicaSender(plan: $0, peers: peers, source: source, store: store, isFenced: isFenced, report: $1)
+    let listTasks = NIOLockedValueBox<ListTasks>({ [] })
+    let feeder = ReplicaFeeder(source: source, store: store, logger: logger) { plan, report in
+      var sender = ReplicaSender(
+        plan: plan, peers: peers, source: source, store: store, isFenced: isFenced, report: report)
+      let list = listTasks.withLockedValue { $0 }
+      sender.writers = { WriterHealth(of: plan, among: await list(), now: NodeTime.now.date) }
+      return sender
     }
     node = peers.node
+    self.peers = peers
+    self.listTasks = listTasks
     self.store = store
     self.keeper = keeper
     self.feeder = feeder
@@ -69,6 +87,9 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     }
     peers.serve(.database) { _, node, connection in try await source.relay(connection, from: node) }
   }
+
+  /// Sets where the states of the node's tasks come from. The agent, which has them, is made after its reconcilers.
+  package nonisolated func watchWriters(among list: @escaping ListTasks) { listTasks.withLockedValue { $0 = list } }
 
   package func take(_ state: Assignment) async {
     guard state.isComplete || !state.standbys.isEmpty else { return }
@@ -114,7 +135,11 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     await cleanUp()
   }
 
-  package func listReplicas() async -> [ReplicaStatus] { await feeder.statuses + keeper.statuses() }
+  package func listReplicas() async -> [ReplicaStatus] {
+    var sent = await feeder.statuses
+    for index in sent.indices { sent[index].roundTrip = plans[sent[index].group]?.standbyNode.flatMap(peers.roundTrip) }
+    return sent + (await keeper.statuses())
+  }
 
   package func syncReplica(_ sync: ReplicaSync, report: @escaping FetchReport) async throws {
     do { try await feeder.sync(sync, report: report) } catch { throw store.explainCopy(error) }

@@ -87,6 +87,10 @@ package struct ReconcilerList: NodeReconciler {
     return node
   }
 
+  package func expectStop() async {
+    for element in elements { await element.expectStop() }
+  }
+
   package func expectShutdown() async {
     for element in elements { await element.expectShutdown() }
   }

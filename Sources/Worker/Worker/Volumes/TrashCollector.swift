@@ -19,17 +19,18 @@ struct TrashCollector: Sendable {
     let elapsed = policy.tick(isDiskLow: isDiskLow())
     if let elapsed { await trash.advanceAges(by: elapsed) }
     guard elapsed != nil || policy.isUnderPressure else { return }
-    for id in TrashPolicy.inOrderOfRemoval(trash.ids.compactMap(trash.entry)).map(\.volume.dataID) {
+    let entries = TrashPolicy.inOrderOfRemoval(trash.ids.compactMap(trash.entry))
+    for id in entries.map(\.volume.dataID) {
       // Read the entry again: it may have been restored and deleted again while an earlier entry was being purged.
-      guard let entry = trash.entry(id), let reason = policy.reasonToRemove(entry, isDiskLow: isDiskLow()) else {
-        continue
-      }
+      guard let entry = trash.entry(id),
+        let reason = policy.reasonToRemove(entry, among: entries, isDiskLow: isDiskLow())
+      else { continue }
       var metadata: Logger.Metadata = [
         "volume": "\(entry.volume.name)", "data": "\(id)", "reason": "\(reason.rawValue)",
       ]
       do {
         try await trash.purge(id)
-        logger.log(level: reason == .expired ? .notice : .warning, "volume.purged", metadata: metadata)
+        logger.notice("volume.purged", metadata: metadata)
       } catch {
         if Task.isCancelled { return }
         metadata["error"] = "\(error)"

@@ -4,7 +4,7 @@ import VolumeStorage
 /// Decides when a deleted volume leaves the trash for good.
 ///
 /// It does not use the wall clock, which can be years off after a boot. An entry ages only while the daemon runs, so it
-/// may be kept longer than `VolumeCopy.trashPeriod`. It is removed earlier only under disk pressure.
+/// may be kept longer than `VolumeCopy.trashPeriod`. Under disk pressure, only what `VolumeCopy.givesWay` goes earlier.
 struct TrashPolicy {
   enum Reason: String {
     case expired
@@ -33,16 +33,14 @@ struct TrashPolicy {
   }
 
   /// - Parameter isDiskLow: measure this again after each removal, so that no more entries are removed than needed.
-  func reasonToRemove(_ entry: VolumeTrash.Entry, isDiskLow: Bool) -> Reason? {
+  func reasonToRemove(_ entry: VolumeTrash.Entry, among all: [VolumeTrash.Entry], isDiskLow: Bool) -> Reason? {
     if entry.age >= VolumeCopy.trashPeriod { return .expired }
-    return isUnderPressure && isDiskLow ? .diskPressure : nil
+    return isUnderPressure && isDiskLow && entry.volume.givesWay(among: all.map(\.volume)) ? .diskPressure : nil
   }
 
-  /// The order of removal: the copies of updates, whose data also exists in a newer form, and then the rest. Each from
-  /// the oldest.
+  /// The order of removal: the oldest first.
   static func inOrderOfRemoval(_ entries: [VolumeTrash.Entry]) -> [VolumeTrash.Entry] {
     entries.sorted { left, right in
-      if left.volume.isCopyOfUpdate != right.volume.isCopyOfUpdate { return left.volume.isCopyOfUpdate }
       if left.age != right.age { return left.age > right.age }
       return left.volume.deletedAt ?? .epoch < right.volume.deletedAt ?? .epoch
     }

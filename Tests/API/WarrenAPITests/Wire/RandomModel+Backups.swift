@@ -37,6 +37,8 @@ extension RandomModel {
       item.stack = $0.text()
       item.service = $0.text()
       item.group = $0.text()
+      item.moment = $0.text()
+      item.isImplicit = $0.bool()
       return item
     }
     return value
@@ -56,6 +58,7 @@ extension RandomModel {
     value.frozenFor = duration()
     value.sharesDisk = bool()
     value.warning = text()
+    value.exclusion = text()
     value.title = text()
     value.stack = text()
     value.lastDataAt = optional { $0.time() }

@@ -124,6 +124,7 @@ extension RandomModel {
     var value = VolumeCopy(volume(), deletedAt: optional { $0.time() })
     value.sizeBytes = pick([nil, 7])
     value.isEmpty = bool()
+    value.isExpendable = bool()
     value.notes = [keyNote()]
     return value
   }
@@ -166,6 +167,7 @@ extension RandomModel {
       request.isAutomatic = bool()
       request.emptyVolumes = texts()
       request.isLossless = bool()
+      request.lastSeenAt = optional { $0.time() }
       return .failOver(request)
     case .importVolume: return .importVolume()
     case .deleteVolume: return .deleteVolume

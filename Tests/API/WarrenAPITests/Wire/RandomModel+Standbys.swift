@@ -34,6 +34,10 @@ extension RandomModel {
     value.readyGeneration = optional { $0.uint64() }
     value.isReadyAtRest = bool()
     value.fault = optional { PrimaryFault($0.pick([.disk, .runtime, .mesh, .shutdown]), since: $0.time()) }
+    value.roundTrip = optional { $0.duration() }
+    value.stoppedDaemon = optional { $0.time() }
+    value.hasAwaitedReboot = bool()
+    value.trashedSoundCopy = optional { $0.time() }
     value.unknown = unknown()
     return value
   }

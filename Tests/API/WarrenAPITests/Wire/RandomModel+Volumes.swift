@@ -34,6 +34,8 @@ extension RandomModel {
     value.declaredStandby = optional { $0.standbyPolicy() }
     value.epochStart = optional { $0.time() }
     value.superseded = optional { .init(volume: $0.text(), at: $0.time(), dataTime: $0.time()) }
+    let lastSeenAt = optional { $0.time() }
+    value.superseded?.lastSeenAt = lastSeenAt
     value.lastUsers = [ClusterVolume.User(service: text(), stack: text(), slot: count())]
     value.keys = optional { [$0.dataKey(): $0.time()] }
     value.usedAt = optional { $0.time() }

@@ -10,7 +10,7 @@ extension DataCluster {
   /// Checks that data which is backed up together is also restored together, and fails over together.
   func checkGroups() throws {
     let graph = DataGraph(view)
-    let items = BackupCoverage(view).entries.filter { $0.exclusion == nil }.map(\.item)
+    let items = BackupCoverage(view).entries.filter { $0.exclusion == nil && !$0.item.isOptional }.map(\.item)
     for item in items {
       let saved = items.filter { $0.group == item.group }.map(\.volume)
       let restored = graph.sameMoment(as: [item.volume]).records.filter { record in

@@ -24,7 +24,18 @@ extension DataCluster {
       var replica = Replica(epoch: group.epoch, generation: group.generation)
       replica.dataIDs = Set(group.members.values)
       reach(group.standbyNode)?.replicas[group.id] = replica
+      try reach(group.standbyNode)?.trees[group.id, default: ModelTrees()]
+        .copy(overwritingSpare: bug == .overwritesSoundCopy)
     }
+  }
+
+  /// Damages the volume between copies to its standby.
+  func damage(_ volume: ClusterVolume) throws {
+    try copyStandbys()
+    let group = try view.findStandbyGroup(of: volume)
+    guard let standby = reach(group.standbyNode), standby.trees[group.id] != nil else { throw Self.unreachable }
+    standby.trees[group.id]?.isDamaged = true
+    for _ in 1...2 { try copyStandbys() }
   }
 
   /// Fails the volume over, or switches it over if its node is up.
@@ -40,14 +51,18 @@ extension DataCluster {
     }
     let change = FailoverSwitch(id: id, group: plan.group, target: target.id, promoted: promoted, now: now)
     try update { try change.apply(in: &$0) }
+    try target.trees.removeValue(forKey: plan.group.id)?.checkFailover()
     if !plan.isSwitchover { judge.shared.noteOverride(on: plan.group.primary) }
+    for data in promoted where plan.isSwitchover {
+      judge.switchedOver.formUnion(reach(data.old.nodeID)?.disk.markers(in: data.old.directory) ?? [])
+    }
     for data in promoted { store(data.record, as: data.dataID, on: target) }
     try finish(id, replacing: promoted.map(\.old), warnings: [])
   }
 
   /// Models `backup run`.
   func backUpVolumes() {
-    let items = BackupCoverage(view).entries.filter { $0.exclusion == nil }.map(\.item)
+    let items = BackupCoverage(view).entries.filter { $0.exclusion == nil && !$0.item.isOptional }.map(\.item)
     for item in items where hasFiles([item.volume]) {
       var snapshot = BackupSnapshot(name: item.volume.backupName, kind: .copy, cluster: "c", time: now)
       snapshot.id = "\(snapshots.count)"

@@ -126,7 +126,9 @@ extension DataCluster {
         }
       }
       if hasData { copied.insert(volume.id) }
-      if let location = volume.location(toTrash: volume.hasData, now: now) { disposed.append(location) }
+      if let location = volume.location(toTrash: volume.hasData, isExpendable: true, now: now) {
+        disposed.append(location)
+      }
     }
     try update { transaction in
       let graph = DataGraph(transaction.view)
@@ -138,6 +140,18 @@ extension DataCluster {
       try WriterGroup(of: shared, graph: graph, in: transaction.view).move(to: target.id, now: now, in: &transaction)
     }
     for location in disposed { dispose(of: location) }
+  }
+
+  /// Models `TrashCollector` and the standbys under disk pressure.
+  func runShort(_ number: Int) throws {
+    let machine = machine(number)
+    let trash = machine.disk.copies.filter { $0.deletedAt != nil }
+    for id in machine.trees.keys { try machine.trees[id]?.runShort() }
+    try judge.checkOnlyCopies {
+      for copy in trash where copy.givesWay(among: trash) || bug == .emptiesTrash {
+        machine.disk.dispose(of: DataLocation(node: machine.id, dataID: copy.dataID, volume: copy.name))
+      }
+    }
   }
 
   /// Imports an archive that holds a new marker. Time passes until the volume's users have stopped.

@@ -172,7 +172,7 @@ final class DataCluster {
   private func disposeOfVolumes() throws {
     try update { try DataUpkeep.keepRolledBackVolumes(in: &$0) }
     for volume in view.volumes where volume.disposal != nil && DataUpkeep.isDisposable(volume, in: view) {
-      if let location = volume.location(toTrash: volume.disposal == .trash, now: now), view.node(location.node) != nil {
+      if let location = volume.locationToDispose(in: view, now: now), view.node(location.node) != nil {
         guard reach(location.node) != nil else { continue }
         dispose(of: location)
       }

@@ -33,6 +33,10 @@ final class DataJudge {
   var names: [Marker: Set<DataName>] = [:]
   /// The markers that were outside the trash at the last check.
   var live: Set<Marker> = []
+  /// The markers whose last directory outside the trash a command has moved there.
+  private var onlyCopies: Set<Marker> = []
+  /// The markers of data that a switchover has copied whole. The model gives that copy a new marker.
+  var switchedOver: Set<Marker> = []
   /// Pairs of services that one file has declared, or whose sharing a command has warned of.
   var sharers: Set<Set<String>> = []
   /// The warnings about what each service reads. They count until the service is changed again.
@@ -177,9 +181,19 @@ final class DataJudge {
       let text = "#\(marker), the data of \((names[marker] ?? []).map(\.description).sorted())"
       guard let permit = account.permits[marker] else { throw DataViolation(.nothingGone, "no command named \(text)") }
       if permit == .trash, !trashed.contains(marker) { throw DataViolation(.nothingGone, "the trash lacks \(text)") }
+      if permit == .trash, !switchedOver.contains(marker) { onlyCopies.insert(marker) }
       forget([marker])
     }
     live = outside
+    onlyCopies.subtract(outside)
+  }
+
+  /// Checks that an event which names no data leaves the last copy of all that is in the trash.
+  func checkOnlyCopies(across event: () -> Void) throws {
+    let before = onlyCopies.filter { place(of: $0) != nil }
+    event()
+    guard let marker = before.filter({ place(of: $0) == nil }).min() else { return }
+    throw DataViolation(.nothingGone, "the last copy of #\(marker) has left the trash before its week")
   }
 
   func forget(_ markers: [Marker]) { account.entries = account.entries.filter { !markers.contains($0.value.marker) } }

@@ -67,6 +67,8 @@ struct DataOperator {
     let lot = number(0...999)
     let choice = DataStep.Pick.number(lot)
     let machine = number(1...Self.machines)
+    if lot.isMultiple(of: 11) { steps.append(.damage(pick: choice)) }
+    if lot.isMultiple(of: 7) { steps.append(.runShort(machine)) }
     if isShared, chance(20) {
       let late = DataStep.reboot(machine, without: ModelShare.point)
       return steps.append(pick([.drain(machine), .drain(machine), .shutDown(machine), .cutOff(machine), late, .heal]))

@@ -23,7 +23,7 @@ extension DataStep: CustomStringConvertible {
       return "\(kind) \(stack)" + flag("volumes", volumes) + flag("now", now)
     case .scale(let pick, let number), .move(let pick, let number): return "\(kind) \(pick) \(number)"
     case .restart(let pick), .rollBackService(let pick), .deleteService(let pick), .adopt(let pick), .release(let pick),
-      .addStandby(let pick), .restoreVolume(let pick), .restore(let pick), .crash(let pick):
+      .addStandby(let pick), .restoreVolume(let pick), .restore(let pick), .crash(let pick), .damage(let pick):
       return "\(kind) \(pick)"
     case .renew(let pick, let now), .deleteVolume(let pick, let now): return "\(kind) \(pick)" + flag("now", now)
     case .prune(let all): return kind + flag("all", all)
@@ -31,7 +31,8 @@ extension DataStep: CustomStringConvertible {
     case .importVolume(let name, let machine, let replaces, let now):
       return "\(kind) \(name) \(machine)" + flag("replace", replaces) + flag("now", now)
     case .failOver(let pick, let losesNode): return "\(kind) \(pick)" + flag("lost", losesNode)
-    case .drain(let machine), .cutOff(let machine), .shutDown(let machine), .rejoin(let machine):
+    case .drain(let machine), .cutOff(let machine), .shutDown(let machine), .rejoin(let machine),
+      .runShort(let machine):
       return "\(kind) \(machine)"
     case .reboot(let machine, let point): return "\(kind) \(machine)" + (point.map { " without=\($0)" } ?? "")
     case .wait(let seconds): return kind + (seconds.map { " \($0)" } ?? "")
@@ -76,12 +77,14 @@ extension DataStep: CustomStringConvertible {
     case "addStandby": self = .addStandby(pick: pick)
     case "failOver": self = .failOver(pick: pick, losesNode: has("lost"))
     case "restoreVolume": self = .restoreVolume(pick: pick)
+    case "damage": self = .damage(pick: pick)
     case "crash": self = .crash(pick: pick)
     case "drain": self = .drain(try number(1))
     case "cutOff": self = .cutOff(try number(1))
     case "shutDown": self = .shutDown(try number(1))
     case "reboot": self = .reboot(try number(1), without: option("without"))
     case "rejoin": self = .rejoin(try number(1))
+    case "runShort": self = .runShort(try number(1))
     case "restore": self = .restore(pick: pick)
     case "wait": self = .wait(seconds: words.count > 1 ? try number(1) : nil)
     default:

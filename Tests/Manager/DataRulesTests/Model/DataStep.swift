@@ -46,6 +46,8 @@ enum DataStep: Hashable {
   case importVolume(String, on: Int, replaces: Bool, now: Bool)
   case addStandby(pick: Pick)
   case failOver(pick: Pick, losesNode: Bool)
+  /// The volume's writer fails from now on, because of its data.
+  case damage(pick: Pick)
   case backUpVolumes
   case restoreVolume(pick: Pick)
   /// A container exits, and its node starts it again.
@@ -59,6 +61,8 @@ enum DataStep: Hashable {
   case shutDown(Int)
   case reboot(Int, without: String?)
   case rejoin(Int)
+  /// The machine's disk stays nearly full, so its trash gives up all that it may.
+  case runShort(Int)
   /// Every machine is connected again, with all its disks.
   case heal
   case backUp
@@ -67,7 +71,7 @@ enum DataStep: Hashable {
   /// Lets time pass; with nil, until nothing happens any more.
   case wait(seconds: Int?)
 
-  static let kinds = 31
+  static let kinds = 33
 
   /// The name of the case, such as `deploy`.
   var kind: String { Mirror(reflecting: self).children.first?.label ?? "\(self)" }
@@ -124,6 +128,7 @@ enum DataStep: Hashable {
       let volume = try record(pick) { $0.standby != nil }
       if losesNode, let machine = cluster.reach(volume.nodeID) { try cluster.cutOff(machine.number) }
       try cluster.failOver(volume)
+    case .damage(let pick): try cluster.damage(record(pick) { $0.standby != nil })
     case .backUpVolumes: cluster.backUpVolumes()
     case .restoreVolume(let pick):
       let saved = cluster.snapshots.map(\.volumeID)
@@ -142,6 +147,7 @@ enum DataStep: Hashable {
       try cluster.settle()
       cluster.reboot(machine)
     case .rejoin(let machine): try cluster.rejoin(machine)
+    case .runShort(let machine): try cluster.runShort(machine)
     case .heal:
       for machine in cluster.machines {
         if machine.disk.unmounted != nil { cluster.reboot(machine.number) }

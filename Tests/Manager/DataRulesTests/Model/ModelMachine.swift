@@ -37,6 +37,7 @@ final class ModelMachine {
   /// How the machine has mounted `share`.
   var shareMount = ModelShare.mount
   var replicas: [StandbyGroupID: Replica] = [:]
+  var trees: [StandbyGroupID: ModelTrees] = [:]
   var containers: [Container] = []
   private let bug: SeededDataBug?
 

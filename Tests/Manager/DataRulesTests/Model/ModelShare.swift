@@ -14,6 +14,7 @@ final class ModelShare {
   var disk = ModelDisk()
   /// The paths that have each token of a proof.
   var tokens: [String: Set<String>] = [:]
+  var refusesTokens = false
 }
 
 extension String {
@@ -43,7 +44,7 @@ extension ModelMachine {
     switch query.step {
     case .inspect: break
     case .writeToken:
-      paths.removeAll { mount(holding: $0).isLocal }
+      paths.removeAll { mount(holding: $0).isLocal || share.refusesTokens }
       share.tokens[query.token] = Set(paths)
     case .findToken: paths.removeAll { !hasShare || share.tokens[query.token]?.contains($0) != true }
     case .removeToken:

@@ -13,6 +13,10 @@ enum SeededDataBug: CaseIterable {
   /// After a failover or a restore, the record still names the old directory.
   case keepsOldRecord
   case skipsTrash
+  /// A short disk costs the whole trash.
+  case emptiesTrash
+  /// A standby's second tree follows the first also while a writer fails.
+  case overwritesSoundCopy
   case hidesLeftBehind
   case hidesSharing
   case hidesVolumeNote

@@ -40,6 +40,30 @@ import Testing
     #expect(refusal.contains("volume adopt"))
   }
 
+  @Test func aProofThatCannotWriteItsTokenSaysSo() throws {
+    let share = cluster.machine(1).share
+    share.refusesTokens = true
+    let findings = try cluster.up(DataFile(DataService("db", .path("/nfs/new"))))
+    #expect(findings.text(.standby).contains("could not create a file there"))
+    share.disk.make("/nfs/db", marker: 100)
+    let refusal = try cluster.refusal {
+      try cluster.deploy(DataFile(DataService("db", .path("/nfs/db")), stack: "blog"))
+    }
+    #expect(refusal.contains("could not create a file there"))
+  }
+
+  @Test(arguments: [true, false]) func aRemovedNodeIsForgotten(isPathInUse: Bool) throws {
+    try cluster.up(DataFile(DataService("db", .path("/nfs/db"))))
+    cluster.reboot(4, without: ModelShare.point)
+    try cluster.settle()
+    if !isPathInUse { try cluster.down() }
+    try cluster.cutOff(4)
+    try cluster.update { try $0.remove(try #require($0.view.node("n4"))) }
+    try cluster.settle()
+    let shared = try #require(cluster.records.first?.shared)
+    #expect(shared.mounts["n4"] == nil && shared.unavailable.isEmpty)
+  }
+
   @Test func aNodeWhoseMountIsLateJoinsTheProofLaterAndKeepsItWhileTheMountIsAway() throws {
     let shared = { cluster.records.first?.shared }
     cluster.reboot(4, without: ModelShare.point)

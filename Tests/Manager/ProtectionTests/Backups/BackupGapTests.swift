@@ -12,6 +12,7 @@ import Testing
 
   private func leftOut(stack: String = "shop") throws -> [String] {
     try BackupRun.select(destination: "", volume: "", stack: stack, in: site.view).flatMap(\.leftOut)
+      .map { "\($0.item.volume.backupName): \($0.leftOutReason)" }
   }
 
   private func conditions(day: Double = 0) -> [Condition] {
@@ -29,27 +30,12 @@ import Testing
 
   private var checkAdvice: String? { conditions().first { $0.kind == "backup-check-failed" }?.nextStep }
 
-  @Test mutating func aBackupNamesAWritablePathThatItLeavesOutAndHowToIncludeIt() throws {
-    site.run("app", ["rows:/rows", "/srv/files:/files", "/srv/media:/media:ro"])
-    for stack in ["shop", ""] {
-      let texts = try leftOut(stack: stack)
-      #expect(texts.count == 1 && texts.allSatisfy { $0.contains("/srv/files") && $0.contains("--backup") })
-    }
-    let entries = BackupStatus(of: site.destination, in: site.view, now: BackupSite.day(0)).entries
-    #expect(entries.filter(\.isLeftOut).map(\.item?.volume.path) == ["/srv/files"])
-  }
-
-  @Test(arguments: [BackupPolicy.Method.off, .copy])
-  mutating func aPathInsideAnotherIsNamedUnlessThatOneIsSaved(method: BackupPolicy.Method) throws {
-    site.run("app", ["/srv/files:/files", "/srv/files/new:/new"]) { $0.backups = ["/files": BackupPolicy(method)] }
-    #expect(try leftOut().map { $0.contains("/srv/files/new:") } == (method == .off ? [true] : []))
-  }
-
   @Test mutating func aBackupOfEverythingNamesAStackThatNoDestinationCovers() throws {
     site.run("app", ["rows:/rows"])
     site.destination.stack = "blog"
     site.view.set(site.destination)
     #expect(try leftOut(stack: "").map { $0.hasPrefix("rows: no destination covers it") } == [true])
+    #expect(conditions().map(\.kind).contains("backup-left-out"))
   }
 
   @Test mutating func aFailedReadOfAllDataIsClearedOnlyByReadingAllOfIt() throws {

@@ -113,7 +113,7 @@ import Testing
     func kinds(_ site: BackupSite) -> [String] { ProtectionGaps.find(in: site.view).map(\.kind) }
     var bare = site
     bare.view.remove(site.destination)
-    #expect(kinds(bare) == ["no-backup", "path-not-backed-up", "no-alert", "no-heartbeat"])
+    #expect(kinds(bare) == ["no-backup", "no-alert", "no-heartbeat"])
 
     var heartbeat = AlertReceiver(id: "h", name: "alive")
     heartbeat.format = .heartbeat

@@ -77,6 +77,12 @@ import Testing
     #expect(plan.volumes.count == 2)
   }
 
+  @Test mutating func aRestoreDrillTestsAPathWithoutABackupSettingOnceItIsSaved() throws {
+    site.run("web", ["/srv/www:/www"])
+    site.save("/srv/www", day: 2)
+    #expect(try plan().services.last?.restored == ["n1:/srv/www"])
+  }
+
   @Test mutating func aRestoreDrillFailsIfAVolumeHasNoBackup() {
     site.run("web", ["files:/files"])
     #expect(throws: WarrenError.self) { _ = try plan() }
@@ -117,12 +123,12 @@ import Testing
     #expect(plan.untested(after: plan.services).isEmpty)
   }
 
-  @Test mutating func aVerifyCommandAloneDoesNotAddAPathToBackups() {
+  @Test mutating func aVerifyCommandAloneIsNoBackupSetting() {
     var policy = BackupPolicy(.copy)
     policy.verify = ["true"]
     policy.isVerifyOnly = true
     site.run("web", ["/srv/media:/media"]) { $0.backups = ["*": policy] }
-    #expect(BackupCoverage(site.view).covered(by: site.destination).map(\.item.volume.name) == ["rows"])
+    #expect(BackupCoverage(site.view).entries.filter(\.item.isImplicit).map(\.item.volume.name) == ["/srv/media"])
   }
 
   @Test mutating func aDrillOrRehearsalIsRefusedUnlessItsCopyCanAvoidAnOutdatedNode() throws {

@@ -151,9 +151,24 @@ import WarrenProto
       var failover = try await fixture.previewFailover().failover
       #expect(failover.emptyVolumes == ["cache"])
       if !isConfirmed { failover.emptyVolumes = [] }
-      let id = try await fixture.client.startFailover(ofVolume: "data", confirmed: failover, .defaults).operation.id
+      let id = try await fixture.client.startFailover(
+        ofVolume: "data", confirmed: failover, machineIsOff: true, .defaults
+      ).operation.id
       _ = try await fixture.finish(id, holding: "revoke") {}
       #expect(try fixture.place() == (isConfirmed ? "n2: rows" : "n1: newer rows"))
+    }
+  }
+
+  @Test(arguments: [true, false]) func withoutAFenceTheOperatorHasToSayThatTheMachineIsOff(isFenced: Bool) async throws
+  {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby(isFenced ? .lossless : .manual)
+      fixture.disks.change { $0.replicas["g"]?.replica.isFenced = isFenced }
+      try await fixture.setDown("n1")
+      let plan = try await fixture.previewFailover()
+      #expect(plan.refusalUnlessOff.isEmpty == isFenced)
+      let refusal = await fixture.refusal(of: FailoverRequest(wire: plan.failover))
+      #expect(refusal.contains("--machine-is-off") != isFenced && fixture.view.operations.isEmpty != isFenced)
     }
   }
 

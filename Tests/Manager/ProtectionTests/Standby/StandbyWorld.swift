@@ -128,7 +128,7 @@ final class StandbyWorld {
     guard last.map({ site.now - $0 >= group.policy.interval }) ?? true else { return }
     var replica = Replica(epoch: group.epoch, generation: group.generation)
     replica.dataIDs = Set(group.members.values)
-    replica.isFenced = group.policy.failover == .auto
+    replica.isFenced = group.policy.failover.hasFence
     transfer = (target, Copy(replica: replica, dataTime: site.now, isUsable: site.now >= healthyAt))
   }
 

@@ -43,7 +43,8 @@ extension VolumeFixture {
 
   func startFailover() async throws -> String {
     let confirmed = try await previewFailover().failover
-    return try await client.startFailover(ofVolume: "data", confirmed: confirmed, .defaults).operation.id
+    return try await client.startFailover(ofVolume: "data", confirmed: confirmed, machineIsOff: true, .defaults)
+      .operation.id
   }
 
   /// The error of this failover request, or of a dry run if it is nil; empty if the request is accepted.

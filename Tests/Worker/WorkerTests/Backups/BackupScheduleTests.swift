@@ -37,6 +37,9 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
     #expect(plan.due([:], now: at(5))?.items.map(\.volume.name) == ["a", "b"])
     plan.items[1].volume.transfer = .init(action: "moved", dataID: "x", term: 1)
     #expect(plan.due([:], now: at(5)) == nil)
+    plan.items[1].volume.transfer = nil
+    for index in 0...2 { plan.items[index].moment = "shared" }
+    #expect(plan.due([:], now: at(5))?.items.count == 3)
   }
 }
 

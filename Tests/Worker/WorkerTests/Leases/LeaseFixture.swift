@@ -50,7 +50,8 @@ struct LeaseFixture: Sendable {
     let warnings = TaskWarnings()
     worker.warnings = warnings
     let leases = LeaseReconciler(
-      node: "n1", path: "\(node.directory)/leases.json", journal: try Journal(path: node.journalPath), fences: fences,
+      node: "n1", startedAt: .epoch, path: "\(node.directory)/leases.json",
+      journal: try Journal(path: node.journalPath), fences: fences,
       setKillTimer: { try setKillTimer(of: $0, to: $1) }, warnings: warnings, clock: node.clock, logger: logger,
       askLeader: { requests in requests.compactMap { _ in answer.withLockedValue { $0 } } }, askPeer: { _, _, _ in [] })
     worker.reconcilers = [leases]

@@ -28,6 +28,33 @@ struct LeaseReconcilerTests {
     }
   }
 
+  @Test func aDaemonThatStopsLiftsItsFenceOnlyWithAManualPlan() async throws {
+    try await AgentFixture.with { node in
+      let site = LeaseFixture(node: node)
+      try await site.life { leases in
+        try await site.start(.lossless)
+        site.answer.withLockedValue { $0 = .refused }
+        await leases.expectStop()
+        #expect(site.timeLeft(of: "t-0") != nil)
+        site.answer.withLockedValue { $0 = .granted }
+        let hasEnded = NIOLockedValueBox(false)
+        let stop = Task {
+          await leases.expectStop()
+          hasEnded.withLockedValue { $0 = true }
+        }
+        defer { stop.cancel() }
+        try await eventually("it waits for the plan") { node.clock.sleepers(for: .milliseconds(50)) > 0 }
+        #expect(site.timeLeft(of: "t-0") != nil)
+        await node.manager.plan([LeaseFixture.plan(.manual)])
+        try await eventually("the fence is gone") { site.timeLeft(of: "t-0") == nil }
+        try await eventually("the daemon may stop") {
+          node.clock.advance(by: .milliseconds(50))
+          return hasEnded.withLockedValue { $0 }
+        }
+      }
+    }
+  }
+
   @Test func aWorkerRestartKeepsEachContainersLeaseExpiryTimerAndRemovesUnneededTimers() async throws {
     try await AgentFixture.with { node in
       let site = LeaseFixture(node: node)

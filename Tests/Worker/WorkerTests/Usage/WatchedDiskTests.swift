@@ -37,6 +37,12 @@ import Testing
     }
   }
 
+  @Test func aDiskWithoutCountersIsProbedByAWriteIfItHasFencedData() throws {
+    let disks = WatchedDisk.group([try place("/tank/photos", "db"), try place("/pool/a", "media")])
+    let probed = disks.filter { $0.noting(fencedPaths: ["/tank/photos"]).takesProbeWrite(isBusy: false) }
+    #expect(probed.map(\.services) == [["db"]])
+  }
+
   @Test func bindMountsSubvolumesAndDatasetsOfOneDiskAreOneFault() throws {
     #expect(try faults(place("/srv/films", "b"), place("/mnt/my media", "a")) == ["/mnt/my media full a+b"])
     #expect(try faults(place("/pool/a", "a"), place("/pool/b", "b")) == ["/pool/a full a+b"])

@@ -44,7 +44,7 @@ for host in h1 h2; do
   rm -rf "$(disk $host)"
 done
 API=new
-check "the first command restores the cluster" api cluster restore --from "$repository" "${credentials[@]}"
+check "the first command restores the cluster" api cluster restore --from "$repository" "${credentials[@]}" --workers-lost
 check "the second starts it" starts new start
 check "PostgreSQL has every acknowledged row, with no gap" \
   eventually 300 selects "select count(*) >= $acknowledged and count(*) = max(number) from orders" t

@@ -44,7 +44,7 @@ state=$(restic_alone "$repository/cluster" snapshots --json --host cluster | jq 
 flip_at "$repository/cluster/snapshots/$state" 40
 
 API=new
-restore=(api cluster restore --from "$repository" --password-file "$FLEET/password")
+restore=(api cluster restore --from "$repository" --password-file "$FLEET/password" --workers-lost)
 check "an unreadable snapshot of the state stops the restore" tell refuses 1 'use --state' "${restore[@]}"
 check "and the older one that it names is restored" "${restore[@]}" --state "$(grep -oP -- '--state \K\w+' "$log/told")"
 check "the cluster starts" starts new start

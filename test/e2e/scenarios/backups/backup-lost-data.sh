@@ -9,13 +9,14 @@ require "an S3 server" s3_up h3
 credentials=(--password-file "$FLEET/password" --env-file "$FLEET/s3.env")
 require "a manager" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null 2>&1
-compose h1:site "$(svc saved /d)" "$(svc skipped /d '' 'x-warren: {backup: false}')" "$(svc path /srv/path:/d)" \
+path=$(svc path /srv/path:/d '' 'x-warren: {backup: false}')
+compose h1:site "$(svc saved /d)" "$(svc skipped /d '' 'x-warren: {backup: false}')" "$path" "$(svc plain /srv/plain:/d)" \
   "$(svc dumped rows:/d '' 'x-warren: {backup: {command: cat /d/marker}}')" 'volumes: {rows: }'
 check "a stack with data that is saved, skipped and dumped" api stack deploy -c /srv/site/compose.yaml site
 require "a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
 load_image h2 >/dev/null 2>&1
 check "with a service that is tied to it" create tied --mount tied:/d --constraint node.id==h2
-for name in site_{saved,skipped,path,dumped} tied; do mark "$name" /d "$name"; done
+for name in site_{saved,skipped,path,plain,dumped} tied; do mark "$name" /d "$name"; done
 check "a destination" api backup add offsite s3:http://h3:9000/bucket/old "${credentials[@]}"
 check "a backup" api backup run
 mark tied /d newer
@@ -28,7 +29,7 @@ use_current_restic h1
 s3_down h3
 mv "$FLEET/s3/bucket"/{old,new}
 s3_up h3
-restore=(api cluster restore --from s3:http://h3:9000/bucket/new)
+restore=(api cluster restore --from s3:http://h3:9000/bucket/new --workers-lost)
 check "a wrong password is refused" \
   refuses 7 'wrong password' "${restore[@]}" --password-file - --env-file "$FLEET/s3.env" <<<wrong
 check "and so is a time before the backup" refuses 3 'no such backup' "${restore[@]}" "${credentials[@]}" --at 24h
@@ -43,10 +44,11 @@ ends KILL h1
 s3_up h3
 check "the daemon restarts, and the server returns" starts h1 start
 check "the saved data comes back" eventually 240 prints site_saved 'cat /d/marker' site_saved
+check "and so does a path without a setting" eventually 120 prints site_plain 'cat /d/marker' site_plain
 check "the rest is reported" tell refuses 1 'not all data is back' api backup restore --lost
 check "each with its reason" told 'site_skipped.* has no backup' '/srv/path .*has no backup' 'site_rows .*is a dump' \
   'tied may not run on node h1'
-compose h1:site "$(svc path /srv/path:/d)"
+compose h1:site "$path"
 check "a deploy warns" says 'waits for its data' api stack deploy -c /srv/site/compose.yaml site --detach
 for name in site_{skipped,path,dumped} tied; do check "$name waits" eventually 30 waits "$name" 'volume release'; done
 check "the next backup" api backup run

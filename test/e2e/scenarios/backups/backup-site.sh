@@ -28,11 +28,10 @@ check "a variable that runs a program" refuses 2 'not allowed' add "$sftp" "${ke
 check "keeping nothing" refuses 2 '--keep' add "$sftp" "${keys[@]}" --keep 0d
 check "none of them was stored" equal "$(api backup list -o json | jq -c .)" '[]'
 check "the right keys" tell add "$sftp" "${keys[@]}"
-check "are tried from each node, and the path is named" told 'Tried from: h1, h2' 'h2:/srv/photos: it is an absolute'
+check "are tried from each node" told 'Tried from: h1, h2'
 
 echo "  -- methods"
-check "the path is not backed up" refuses 1 'absolute path' api backup run /srv/photos
-check "until it is asked for" api volume update h2:/srv/photos --backup-live
+check "the path is saved without a copy" api volume update h2:/srv/photos --backup-live
 check "backup run" api backup run
 saved() { equal "$(restic_alone "$volumes" dump --host "$1" latest "$2")" "$3"; }
 check "has the volume" saved rows /data/marker one

@@ -31,6 +31,8 @@ check "it makes a backup in the same repository" api backup run
 wipe
 command=(api cluster restore --from "${destination[@]}" --keep-workers --node-id m2 --manager-only --node-down 5s)
 check "a restore does not guess" refuses 2 "$cluster" "${command[@]}"
+check "nor whether the workers are lost" refuses 1 'add --keep-workers' \
+  api cluster restore --from "${destination[@]}" --node-id m2 --cluster "$cluster"
 check "the first cluster is restored" "${command[@]}" --cluster "$cluster"
 check "it starts" starts h1 start
 for node in h2 h3; do check "$node returns" eventually 60 answers $node; done
@@ -44,10 +46,10 @@ check "the sent path is restored" api backup restore ./files --yes
 check "another deploy" deploy laptop:site site
 check "does not overwrite it" has site_sent /d saved
 
-echo "  -- a failover"
+echo "  -- a lost node"
 home=$(node_of cache)
 name=$(api volume list -o json | jq -r '.[] | select(.owner.serviceName == "cache").name')
 fleet_power_off "$home"
-check "the task starts afresh on the other node" eventually 90 runs_on cache "$(other "$home")"
-check "its former volume is restored" api backup restore "$name" --yes
+check "the node is down" eventually 90 node_is "$home" DOWN
+check "its anonymous volume is restored on the other" api backup restore "$name" --node "$(other "$home")" --yes
 check "and is mounted again" has cache /www saved

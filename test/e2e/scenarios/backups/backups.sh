@@ -23,9 +23,10 @@ volumes:
   cache: {x-warren: {backup: false}}'
 check "a stack that is deployed later" api stack deploy -c /srv/shop/compose.yaml shop
 check "is covered" eventually 20 backup_is shop_rows pending
+check "with its absolute path" eventually 20 backup_is h1:/srv/outside pending
 check "but for the volume that opts out" backup_is shop_cache excluded 'opted out'
-check "and the absolute path" backup_is h1:/srv/outside excluded 'volume update'
 check "it writes" eventually 20 run shop_app '[ -s /b/log ] && echo saved >/a/marker && echo saved >/b/marker'
+mark shop_app /outside saved
 containers=$(runs h1)
 written=$(run shop_app 'cat /b/log' | wc -l)
 
@@ -37,10 +38,7 @@ check "backup run" back_up
 check "status remembers the failure" says 'the backup of shop_rows to nightly failed' api status
 check "and so does the audit log" equal "$(api audit -o json | jq -c 'map(select(.action == "backup run").result)')" \
   '["AUDIT_RESULT_FAILED","AUDIT_RESULT_OK"]'
-check "the backup names the path that it leaves out, and nothing else" \
-  jq -e 'map(.leftOut // []) | add | map(split(": ")[0]) == ["h1:/srv/outside"]' "$log/run.json"
-check "and so does its event" says 'leaves out h1:/srv/outside' api events
-check "saves both and the state" jq -e 'length == 3 and all(.result.snapshotId)' "$log/run.json"
+check "saves all three and the state" jq -e 'length == 4 and all(.result.snapshotId)' "$log/run.json"
 check "without a restart" still_run h1 "$containers"
 check "volume list shows it" listed '.name == "shop_rows" and .lastBackupAt'
 lines() {
@@ -58,9 +56,11 @@ check "restic alone reads both, and they are of one moment" is_one_moment
 check "backup snapshots lists it" equal "$(api backup snapshots shop_rows -o json | jq length)" 1
 check "backup check reads it" api backup check --read-data
 check "the data changes" run shop_app 'echo later >/a/marker; echo later >/b/marker'
+mark shop_app /outside later
 check "backup restore" api backup restore --stack shop --yes
 check "brings back the volume" has shop_app /a saved
 check "and the path" has shop_app /b saved
+check "but not the absolute path, which has no setting" has shop_app /outside later
 
 check "the stack is taken down" api stack delete shop
 check "and backed up" back_up

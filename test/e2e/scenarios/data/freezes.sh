@@ -50,8 +50,9 @@ check "and leaves no copy" eventually 30 no_copy_is_left
 check "the daemon stalls in a freeze" eventually 120 stops_in_freeze
 check "the container is thawed at the limit" eventually 10 freezer_is $thawed
 signals CONT h1
-check "the export goes on" wait "$exporter"
-check "with a warning" grep 'may have written.*freeze of more than 5s' "$log/export.err"
+export_has_failed() { if wait "$exporter"; then return 1; fi; }
+check "the export fails" export_has_failed
+check "and names --stop" grep 'freeze of more than 5s.*--stop' "$log/export.err"
 
 check "the daemon is in another freeze" eventually 120 stops_in_freeze
 signals KILL h1
@@ -62,8 +63,9 @@ check "a daemon that starts thaws what is frozen" comes_back
 check "and removes the unfinished copy" eventually 60 no_copy_is_left
 
 on h1 mount -o remount,size=$((large_mib * 3 / 2))m $volumes
-check "without room for a copy an export succeeds" exports
-check "with a warning" grep 'may have written.*no room' "$log/export.err"
+check "without room for a copy an export fails" refuses 1 'no room' api volume export data "$log/data.tar"
+check "and names --stop" grep 'export it with --stop' <<<"$last_output"
+check "and leaves no archive" test ! -e "$log/data.tar"
 check "no health check has counted a freeze" equal "$(running db '.[0].status.containerId')" "$container"
 api service stop db >/dev/null
 check "a volume without writers needs no room" eventually 30 exports_one_moment

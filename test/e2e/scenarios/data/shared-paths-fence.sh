@@ -49,6 +49,7 @@ echo "  -- an orderly reboot"
 check "the standby is ready" eventually 60 is_ready "$b"
 ends TERM "$a"
 require "a daemon under systemd" with_systemd_stub starts "$a" start
+check "has its fence again" eventually 60 is_ready "$b"
 begin_shutdown "$a"
 check "the writer moves" eventually 60 has_had_writers db/db.log 4
 check "the daemon ends" eventually 60 is_off "$a"

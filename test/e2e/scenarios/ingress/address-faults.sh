@@ -88,9 +88,9 @@ block ''
 recovers
 unblock
 
-echo "  -- its daemon is stopped"
+echo "  -- its daemon is killed"
 check "the cluster is whole" settle on
-ends TERM "$holder"
+ends KILL "$holder"
 recovers
 check "it starts again" starts "$holder" start
 

@@ -69,7 +69,7 @@ screen 1200 670 light
 # The start of the browser keeps the cores busy for a while. On a busy machine the picture is taken all the same.
 eventually 15 is_true 'document.querySelector("[aria-label=CPU]").value < 50' >/dev/null || true
 screenshot readme
-check "a gap's advice names its path" sees .gaps "volume update 'h3:$FLEET/pages' --backup"
+check "a gap names its path" sees .gaps "h3:$FLEET/pages"
 check "the volumes include that path" opens volumes table "$FLEET/pages"
 check "a stack shows its standby's lag" opens stack/shop table ' s old'
 check "and where its tasks are" sees 'td .tile.good' shop_db.1

@@ -87,5 +87,7 @@ check "and so are the unused networks" docker_prints 'default shop_default' netw
 check "volume prune -a takes only the unused volume" docker_prints 'Deleted Volumes: unused Total reclaimed space: 0B' \
   volume prune -af
 check "which is in the trash" says unused api volume list --deleted
-check "the stopped stack starts again" docker start shop-db-1
+check "a project is down" compose DATA=data: down
+check "a prune keeps its volumes" docker_prints 'Total reclaimed space: 0B' volume prune -af
+check "it starts again" compose DATA=data: up -d
 check "with all its data" docker_prints 'two three' exec shop-db-1 cat /data/file /scratch/file

@@ -34,7 +34,7 @@ check "the rows are copied" awaits_copy rows
 api volume update rows --failover manual >/dev/null
 unplug h2
 check "the displaced web server is kept out" eventually 60 is_pending web 'its room is held for the failover of db'
-check "the operator fails over" api volume failover rows --yes --timeout 2m
+check "the operator fails over" api volume failover rows --yes --machine-is-off --timeout 2m
 check "the database takes writes again" takes_writes 60
 check "on the standby's node" eventually 30 runs_on db h3
 check "beside one web server" runs_containers h3 2

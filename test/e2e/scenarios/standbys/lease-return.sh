@@ -8,7 +8,7 @@ fleet_cut h2
 check "a writer that is cut off keeps running" throughout 16 fetches h2 127.0.0.1:8088
 fleet_power_off h2
 check "its node is down" eventually 60 node_is h2 DOWN
-check "volume failover" api volume failover rows --yes
+check "volume failover" api volume failover rows --yes --machine-is-off
 check "starts it on the other" eventually 60 runs_on db h3
 
 boot_h2 cut

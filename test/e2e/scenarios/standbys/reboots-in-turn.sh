@@ -92,7 +92,8 @@ check "and takes writes" takes_writes 90
 unplug "$primary"
 check "the standby's node boots" turn_on "$standby"
 check "and the primary is missed" eventually 90 node_is "$primary" DOWN
-check "the command says that writes will be lost" says 'will be lost' api volume failover rows --yes --timeout 2m
+check "the command says that writes will be lost" \
+  says 'will be lost' api volume failover rows --yes --machine-is-off --timeout 2m
 check "the database takes writes" takes_writes 60
 lacks_rows() { lost_rows "$API" | grep .; }
 check "and does lack rows" eventually 30 lacks_rows

@@ -30,7 +30,7 @@ check "and copied anew" eventually 90 standby_is rows '.state == "ok"'
 rm -r "$FLEET/registry"
 fleet_power_off h2
 check "the node is down" eventually 60 node_is h2 DOWN
-check "a failover" api volume failover rows --yes --timeout 90s
+check "a failover" api volume failover rows --yes --machine-is-off --timeout 90s
 check "starts the service without the registry" has app /d imported
 check "no node is left for a standby" eventually 30 standby_is rows '.state == "missing" and (.reason | test("h2 is down"))'
 fleet_boot h2

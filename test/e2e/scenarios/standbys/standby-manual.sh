@@ -12,7 +12,7 @@ compose h2:shop "$(svc db 'rows:/v, ./data:/d, ./state.json:/f')" 'volumes: {row
 put h2 shop/state.json seed
 check "a stack is deployed on h2" deploy h2:shop shop
 write copied
-check "it gets a standby" api volume update shop_rows --standby --every 1h
+check "it gets a standby" api volume update shop_rows --standby --every 1h --failover manual
 check "which is copied" eventually 90 has_standby shop_rows h3
 echo 'a password for tests' >"$FLEET/password"
 mkdir "$FLEET/backups"
@@ -42,8 +42,9 @@ echo "  -- the node is lost"
 fleet_power_off h2
 check "status says why it waits" eventually 60 has_condition not-failed-over 'is manual'
 check "a restore points to the standby" refuses 1 'has a standby' api backup restore shop_rows </dev/null
-check "the command says what is lost, and asks" refuses 1 'will be lost' api volume failover ./data </dev/null
-check "it fails over once that is confirmed" tell api volume failover ./data --yes --timeout 2m
+check "the command has to be told that the machine is off" refuses 1 'has no fence' api volume failover ./data --yes
+check "it says what is lost, and asks" refuses 1 'will be lost' api volume failover ./data --machine-is-off </dev/null
+check "it fails over once that is confirmed" tell api volume failover ./data --yes --machine-is-off --timeout 2m
 check "and says what became of the path and the old data" told "\./data is now a directory of Warren's" "export $old"
 check "the service has the copy" eventually 30 holds h3 copied
 check "status says from when it is" has_condition failed-over 'as of 2'

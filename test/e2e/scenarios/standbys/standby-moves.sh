@@ -36,14 +36,14 @@ write saved
 echo 'a password for tests' >"$FLEET/password"
 mkdir "$FLEET/repository"
 check "it has a destination" api backup add local "$FLEET/repository" --password-file "$FLEET/password" --stack shop
-check "and a backup" api backup run
+check "and a backup" api backup run --stack shop
 saved=$(date -u +%FT%TZ -d '1 second')
 check "it gets a standby" api volume update ./data --standby --every 1s
 check "and switches over" says "directory of Warren's" api volume failover ./data --timeout 2m
 check "with all of its services" eventually 60 holds h3 saved
 write later
 eventually 5 is_after "$saved"
-check "backups go on" api backup run
+check "backups go on" api backup run --stack shop
 check "the one from before is restored" api backup restore --stack shop --at "$saved" --yes
 check "into the volumes" eventually 60 holds h3 saved
 
@@ -54,7 +54,7 @@ for name in big ./data; do check "$name is copied" awaits_copy $name; done
 fleet_power_off h3
 check "h3 is down" eventually 60 node_is h3 DOWN
 check "its removal points to the standbys" says 'warren volume failover' api node remove h3 --force
-for name in big ./data; do check "$name fails over" api volume failover $name --yes --timeout 2m; done
+for name in big ./data; do check "$name fails over" api volume failover $name --yes --machine-is-off --timeout 2m; done
 check "the pin follows" eventually 60 is_whole_on h2
 check "and so does the stack" eventually 60 holds h2 saved
 check "the old data can be forgotten" api volume delete --force big-superseded-2

@@ -28,6 +28,7 @@ check "status says that the new copy is not whole" eventually 60 has_condition s
 sleep 10
 check "which takes its time" has_condition standby-pending 'node h3 keeps one'
 fleet_power_off h2
-check "after the loss of the primary the old copy takes over" eventually 120 api volume failover rows --yes --timeout 2m
+check "after the loss of the primary the old copy takes over" \
+  eventually 120 api volume failover rows --yes --machine-is-off --timeout 2m
 check "with the data" has db /rows kept
 fleet_down

@@ -32,7 +32,7 @@ check "and becomes the manager" tell api "${restore[@]}"
 check "the next step is named" told 'warren volume failover rows'
 check "it starts" starts h2 start
 check "its container has run on" eventually 30 still_run h2 "$running"
-check "the volume fails over" eventually 60 api volume failover rows --yes --timeout 2m
+check "the volume fails over" eventually 60 api volume failover rows --yes --machine-is-off --timeout 2m
 check "with the row that no backup has" has db /rows newer
 
 fleet_boot h1

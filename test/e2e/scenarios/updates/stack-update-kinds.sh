@@ -112,8 +112,11 @@ check "a stack" stack large "$(compose_service large 'volumes: [rows:/data], x-w
 check "with half of the disk" run large_large 'echo rows >/data/marker; busybox dd if=/dev/zero of=/data/blob bs=1M count=150'
 image large wrecker 'echo wrecked >/data/marker; busybox rm -f /data/blob; exit 1'
 check "has no room for a rehearsal" refuses 1 '--no-copy large_rows' api stack update large
-check "without one the update warns, and goes on" refuses 1 'no copy of the data was kept' \
+check "nor for the copy of an update without one" refuses 1 'no copy of the data can be kept' \
   api stack update large --no-rehearsal
+check "which has changed nothing" has large_large /data rows
+check "told to leave the data out, the update goes on" refuses 1 'may have changed the data' \
+  api stack update large --no-rehearsal --no-copy large_rows
 read -ra restore <<<"${last_output##*run: warren }"
 check "a later backup" api backup run large_rows
 check "and a prune" api backup prune
