@@ -27,7 +27,8 @@ struct AnonymousVolumeReport {
       let isOfStack = spec.labels[ServiceSpec.stackLabel] != nil
       let advice = isOfStack ? "a named volume at \(first)" : "a named volume (--mount NAME:\(first)) or --pin"
       notes.append(
-        "\(spec.name) keeps \(paths.joined(separator: ", ")) in anonymous volumes, which a replica leaves behind if its node is lost; "
+        "\(spec.name) keeps \(paths.joined(separator: ", ")) in anonymous volumes, "
+          + "which a replica leaves behind if its node is lost; "
           + "\(advice) keeps it with its data")
     }
     let mounts = spec.task.container.mounts.filter { !$0.source.isEmpty && !$0.readOnly }

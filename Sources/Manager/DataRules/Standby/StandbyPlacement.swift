@@ -157,7 +157,8 @@ package struct StandbyPlacement {
       + "run three managers, or keep the data on a node that is not a manager"
   }
 
-  /// Why the default failover is manual with a standby on this node. Unlike `auto`, nobody has accepted a fence's cost.
+  /// Why the default failover is manual with a standby on this node. Unlike with `auto`, the owner has not accepted
+  /// that a fence may stop the service.
   package func obstacleToLossless(on node: NodeID?, isDistant: Bool = false) -> String? {
     if let obstacleToAuto { return obstacleToAuto }
     if let node, !view.quorumSurvives(node) {

@@ -142,7 +142,8 @@ package enum VolumeRecords {
     try stop(transaction.view.tasks(using: volumes), now: now, in: &transaction)
   }
 
-  /// A task on a node that is down counts as ended at once: the caller has fenced that node, or has the operator's word.
+  /// A task on a node that is down counts as ended at once: the caller has fenced that node, or has the operator's
+  /// word.
   package static func stop(_ tasks: [ClusterTask], now: Timestamp, in transaction: inout StoreTransaction) throws {
     for old in tasks {
       var task = old

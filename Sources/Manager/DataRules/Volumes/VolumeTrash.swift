@@ -68,7 +68,8 @@ extension DataLocation {
     case .gone: return []
     case .trashed:
       text =
-        "the earlier data of volume \(volume) is in the trash for \(trashed?.isExpendable == true ? "up to " : "")7 days; "
+        "the earlier data of volume \(volume) is in the trash "
+        + "for \(trashed?.isExpendable == true ? "up to " : "")7 days; "
         + "to get it back: warren volume undelete \(dataID) --replace"
     case .left(let reason):
       text =

@@ -1,5 +1,5 @@
-/// A number for each release, by which nodes and stores are compared. A release runs beside the previous one, and nothing
-/// older. See docs/design/upgrades.md.
+/// A number for each release, by which nodes and stores are compared. A release runs beside the previous one, and
+/// nothing older. See docs/design/upgrades.md.
 package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package let rawValue: UInt32
 

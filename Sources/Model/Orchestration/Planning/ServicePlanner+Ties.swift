@@ -43,9 +43,9 @@ extension ServicePlanner {
     task.mustRunAlone(in: service.spec, isAwaited: neighbours.awaitCompletion)
   }
 
-  /// Whether the task must not run twice, and its node is down but may still run it. The slot then waits until that node
-  /// returns or is removed, or a command or a failover orphans the task. A task with data on that node needs no such
-  /// wait, because its replacement waits for the data.
+  /// Whether the task must not run twice, and its node is down but may still run it. The slot then waits until that
+  /// node returns or is removed, or a command or a failover orphans the task. A task with data on that node needs no
+  /// such wait, because its replacement waits for the data.
   func mayRunUnseen(_ task: ClusterTask) -> Bool {
     guard task.isPlaced, !task.status.state.isTerminal, task.nodeID.flatMap({ nodes[$0] })?.state == .down,
       mustRunAlone(task)

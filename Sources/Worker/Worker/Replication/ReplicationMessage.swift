@@ -14,8 +14,8 @@ enum ReplicationMessage: Codable, Sendable {
   case ready(token: UInt64?, checks: Bool?, isUrgent: Bool?)
   case volume(id: String, sizeBytes: Int64)
   case files(list: [ListedFile])
-  /// If both ends set `blocks`, a `BlockTransfer` runs on the file connection before rsync. An outdated worker of 0.4.0,
-  /// which keeps its standbys, omits `blocks`.
+  /// If both ends set `blocks`, a `BlockTransfer` runs on the file connection before rsync. An outdated worker of
+  /// 0.4.0, which keeps its standbys, omits `blocks`.
   case transfer(mayChange: Bool, blocks: Bool?)
   /// The sender must send `ticket` as the first frame on the connection that it opens for rsync.
   case accepted(rsync: Rsync, ticket: String, blocks: Bool?)
