@@ -75,6 +75,8 @@ struct Faults {
   /// The daemon ends after its wait for the leader, or earlier on a second signal.
   private func stopInOrder(_ machine: Machine, for length: VirtualTime) {
     guard let daemon = machine.daemon, machine.isAwake else { return }
+    // By chance, a stop would hardly ever fall into a promotion.
+    if world.random.chance(30) { world.workingLeader?.failOverByCommand() }
     daemon.expectStop()
     world.after(world.time(upTo: 5)) {
       guard machine.daemon === daemon else { return }

@@ -135,3 +135,10 @@ check "--volumes --now" api stack delete shop --volumes --now
 check "frees the space" equal "$(copies own)$(copies anonymous)" ""
 check "deleting a path's record" says 'Its files stay' api volume delete /srv/path --now
 check "leaves the files" is_in path h2:path
+
+echo "  -- a prune through Docker's commands"
+fill near eight >/dev/null 2>&1
+tar -C "$files" -c . | api volume import far - --node h3 >/dev/null 2>&1
+check "a machine that is no node is refused" refuses 1 'nothing was removed' from laptop docker volume prune -af
+check "a node prunes" says near from h2 docker volume prune -af
+check "only its own volumes" is_in eight "h2:trash h3:volume"

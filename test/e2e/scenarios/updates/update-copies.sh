@@ -85,7 +85,16 @@ done
 check "the oldest copy has given way" has_copies large '3 2'
 image large filler 'busybox dd if=/dev/zero of=/data/more bs=64k'
 check "a migration that fills the disk is stopped" refuses 1 'has run low' api stack update large
+require "the disk stays short" on h1 sh -c \
+  'fallocate -l $(($(df --output=avail -B1 /var/lib/warren | tail -n 1) - 5000000)) /var/lib/warren/ballast'
+check "all copies but the newest give way" eventually 120 has_copies large 3
+require "and it is short again" on h1 sh -c \
+  'fallocate -l $(($(df --output=avail -B1 /var/lib/warren | tail -n 1) - 5000000)) /var/lib/warren/more-ballast'
+sleep 50
 check "the other stack's trash is whole" says notes_rows api volume list --deleted
+check "a condition names the command that frees the room" \
+  status_holds '[.conditions[] | select(.kind == "disk-low").nextStep | contains("--now")] | any'
+on h1 rm /var/lib/warren/{,more-}ballast
 check "the newest copy still works" api stack rollback large --with-data --yes
 check "and has its data" prints_words large_large 'echo $VERSION; cat /data/marker' '3 3'
 require "the stack is deleted" api stack delete large
