@@ -9,7 +9,9 @@ check "and a standby" add_standby
 check "which is copied" eventually 120 has_standby rows h3
 check "the application gets the room of the local copy" run db \
   'for _ in $(busybox seq 14); do busybox head -c 10000000 /dev/urandom >>/rows/log || exit; busybox sleep 1; done'
-check "status says that the copies lack room" eventually 60 has_condition standby-failing 'no room'
+# The kind of the condition changes once the last copy is 30 s old.
+lacks_room() { has_condition standby-failing 'no room' || has_condition standby-old 'no room'; }
+check "status says that the copies lack room" eventually 60 lacks_room
 run db 'busybox rm /rows/log /rows/table && busybox head -c 3000000 /dev/urandom >/rows/table'
 check "with room again the standby catches up" eventually 120 is_current
 
