@@ -17,7 +17,7 @@ serves() { availability ACTIVE && equal "$(w h1 service list | awk '$1 == "pinne
 check "and the node serves" eventually 20 serves
 check "with the container that ran all the while" equal "$(runs h3)" "$kept"
 { eventually 30 availability DRAIN; w h1 node activate w3; } >/dev/null 2>&1 &
-ended() { exits_with 1 w h1 node drain w3 --timeout 60s 2>"$log/ended" && grep -q 'it was activated' "$log/ended"; }
+ended() { exits_with 1 w h1 node drain w3 --force --timeout 60s 2>"$log/ended" && grep -q 'it was activated' "$log/ended"; }
 check "a drain that somebody else ends is not waited for" ended
 wait $!
 # Ctrl-C again and again, so that one arrives while the drain is undone.

@@ -85,15 +85,15 @@ compose laptop:lost "$(svc db /srv/lost:/d)"
 put h3 lost/marker lost
 deploy laptop:lost lost >/dev/null 2>&1
 api node drain h2 --force >/dev/null 2>&1
-IMAGE=web:volume create cache >/dev/null 2>&1
+IMAGE=web:volume create cache --replicas 2 >/dev/null 2>&1
 api node activate h2 >/dev/null
 mark cache /www cache
 fleet_power_off h3
 check "a volume's task waits, and says where the data is" \
   eventually 30 says 'h3 is down; it waits, because volume moved is there' api service ps moved
 check "and so does a path's" says '/srv/lost is there' api service ps lost_db
-check "a task with an anonymous volume fails over" eventually 30 runs_on cache h2
-check "and says what it left" says 'on node h3' running cache '.[0].volumeNote'
+check "replicas with anonymous volumes fail over" eventually 30 runs_on cache 'h2 h2'
+check "and say what they left" says 'on node h3' running cache '.[0].volumeNote'
 api stack delete lost >/dev/null 2>&1
 check "a deploy meanwhile warns" says '/srv/lost on node h3, which is down' deploy laptop:lost lost --detach
 check "and waits" eventually 20 waits lost_db h3

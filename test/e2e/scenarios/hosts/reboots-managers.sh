@@ -60,7 +60,7 @@ for host in "${hosts[@]}"; do
     '.rebootingNodes == [$host] and [.conditions[] | select(.silenced | not).subject.name] == [$service]' \
     --arg host "$host" --arg service "${waiting[$host]}"
   if [ "$host" = h3 ]; then
-    check "draining a second manager warns" says 'bring back h3 first' api node drain h2 --detach
+    check "draining a second manager warns" says 'bring back h3 first' api node drain h2 --force --detach
     check "and status names it" refuses 1 'Drained: h2' api status
     api node activate h2 >/dev/null
   fi
