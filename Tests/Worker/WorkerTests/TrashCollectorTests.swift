@@ -51,6 +51,14 @@ import VolumeStorage
     #expect(trash.ids == ["newest", "only"])
   }
 
+  @Test func diskPressureLeavesAnOlderCopyWholeIfTheNewerLacksAPartOfIt() async throws {
+    try await delete("older", named: "\(VolumeCopy.updateProject)_data", at: 3)
+    try await delete("rows", named: "\(VolumeCopy.updateProject)_rows", at: 3)
+    try await delete("newest", named: "\(VolumeCopy.updateProject)_data", at: 4)
+    await run(for: .seconds(120)) { true }
+    #expect(trash.ids == ["newest", "older", "rows"])
+  }
+
   @Test func diskPressureRemovesTheOldestFirstAndOnlyAsFarAsNeeded() async throws {
     for (id, seconds) in [("a", 3), ("b", 1), ("c", 4), ("d", 2)] {
       try await delete(id, at: Int64(seconds), isExpendable: true)

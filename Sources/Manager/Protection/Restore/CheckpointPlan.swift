@@ -53,18 +53,13 @@ struct CheckpointPlan {
     }
   }
 
-  func warnings(in view: StoreView) -> [Finding] {
+  var warnings: [Finding] {
     let gaps = uncovered.map { record, reason in
       record.finding(.drillSkipped, "the copy for a rollback does not cover \(record.backupName), because \(reason)")
     }
     let extras = enclosed.map {
       $0.finding(.drillSkipped, "\($0.backupName) is left out, but is copied with the path that contains it")
     }
-    let low = Set(records.compactMap(\.nodeID)).sorted().filter { view.node($0)?.faults?.isDiskLow == true }
     return gaps + extras
-      + low.map { node in
-        let text = "the disk of node \(node) is low, so it will soon delete the copy for a rollback; see: warren df"
-        return Finding(.drillSkipped, ObjectName(.volume, ""), on: node, text: text)
-      }
   }
 }

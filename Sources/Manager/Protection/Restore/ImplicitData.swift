@@ -23,7 +23,8 @@ struct ImplicitData {
       guard let snapshot = chosen[record.id] else {
         // A confirmed plan lists only the snapshots to restore, so this is also what keeps a path out of it.
         if record.hold == nil, view.isReady(record.nodeID) || record.needsMount {
-          withheld[record.id] = "\(record.placeText) has no backup, or none that old (see: warren backup snapshots)"
+          withheld[record.id] =
+            "\(record.placeText) is excluded from backups, or has none that old (see: warren backup status)"
         }
         continue
       }

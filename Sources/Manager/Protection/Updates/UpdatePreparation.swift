@@ -311,7 +311,7 @@ struct UpdatePreparation: Sendable {
 
   /// Copies the stack's data, so that a rollback can restore it.
   private func takeCheckpoint(_ plan: CheckpointPlan) async throws -> DataCheckpoint? {
-    let warnings = plan.warnings(in: store.view)
+    let warnings = plan.warnings
     try await context.advance(id) { $0.findings += warnings }
     if plan.records.isEmpty { return nil }
     do {

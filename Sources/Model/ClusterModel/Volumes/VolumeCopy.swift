@@ -29,7 +29,10 @@ package struct VolumeCopy: Hashable, Sendable {
   /// Whether this entry of a node's trash may be deleted early, to make room. Anything else may be an only copy.
   package func givesWay(among trash: [VolumeCopy]) -> Bool {
     guard isCopyOfUpdate else { return isExpendable }
-    return trash.contains { $0.name == name && $0.deletedAt ?? .epoch > deletedAt ?? .epoch }
+    // The parts of an update's copy have the same time. A rollback needs all of them, so they stay or go together.
+    return trash.filter { $0.isCopyOfUpdate && $0.deletedAt == deletedAt }.allSatisfy { part in
+      trash.contains { $0.name == part.name && $0.deletedAt ?? .epoch > deletedAt ?? .epoch }
+    }
   }
 
   /// A suffix that marks an id as a directory id and not a volume id. A volume's first directory has the same id as the
