@@ -2,7 +2,7 @@ import ClusterModel
 import Testing
 
 @Suite struct SoundCopyTests {
-  private let now = Timestamp(seconds: 1000)
+  private let now = Timestamp(seconds: 10_000)
 
   /// Copy 0 is sound, and each further one is made in the given state.
   @Test(
@@ -29,23 +29,48 @@ import Testing
     var task = ClusterTask(id: .random(), serviceID: "db", serviceName: "db", slot: 1, revision: 1, spec: spec)
     task.volumes = [VolumeBinding(ClusterVolume(id: "v", name: "rows"), at: "/rows", pins: true)]
     task.status = TaskStatus(state: state, since: now + .seconds(-seconds))
-    task.status.lastExit = cause.map { .init(code: 1, cause: $0, reason: "", at: now) }
+    task.status.lastExit = cause.map { .init(code: 1, cause: $0, reason: "", at: task.status.since) }
     return task
   }
 
-  private func health(_ tasks: ClusterTask...) -> WriterHealth {
+  private func health(_ tasks: ClusterTask...) -> WriterHealth { lastHealth(tasks) }
+
+  /// The looks are five minutes apart, and end now.
+  private func lastHealth(_ looks: [ClusterTask]...) -> WriterHealth {
     let volumes = [ClusterVolume(id: "v", name: "rows")]
     let plan = StandbyPlan(group: StandbyGroup(id: "g", primary: "n1"), volumes: volumes, key: [])
-    return WriterHealth(of: plan, among: tasks, now: now)
+    var watch = WriterWatch()
+    return looks.enumerated().reduce(.atRest) { _, look in
+      watch.look(at: plan, among: look.element, now: now + .seconds(300 * (look.offset + 1 - looks.count)))
+    }
   }
 
-  @Test func aWriterFailsFromItsCrashUntilItIsHealthy() {
+  @Test func aFailureOutlastsAStopAndAShortRun() {
+    let crash = [task(.waiting, for: 5000, after: .exited)]
+    var stopped = task(.waiting, after: .stoppedOnRequest)
+    stopped.status.isStopped = true
+    #expect(health(stopped) == .atRest)
+    #expect(lastHealth(crash, [stopped]) == .failing && lastHealth(crash, []) == .failing)
+    let up = [task(.running, for: 5000)]
+    #expect(lastHealth(crash, [], [], [], up) == .failing)
+    #expect(lastHealth(crash, [], up, up) == .healthy && lastHealth(crash, up, up, [stopped]) == .atRest)
+  }
+
+  @Test func aWriterWithoutACheckStartsForOneInterval() {
+    #expect(health(task(.running, for: 59)) == .starting && health(task(.running, for: 60)) == .healthy)
+    var checked = task(.running)
+    checked.status.health = TaskHealth(state: .healthy, isReady: true)
+    #expect(health(checked) == .healthy)
+  }
+
+  @Test func aWriterFailsFromItsCrashUntilItHasRecovered() {
     #expect(health() == .atRest && health(task(.shutdown, after: .exited)) == .atRest)
     #expect(health(task(.waiting, after: .exited)) == .failing && health(task(.running, after: .exited)) == .failing)
-    #expect(health(task(.running, for: 10, after: .exited)) == .healthy)
+    #expect(health(task(.running, for: 599, after: .exited)) == .failing)
+    #expect(health(task(.running, for: 600, after: .exited)) == .healthy)
     #expect(health(task(.preparing, after: .lostWithMachine)) == .starting)
     #expect(health(task(.failed, for: 30, after: .exited), task(.preparing)) == .failing)
-    #expect(health(task(.failed, for: 30, after: .exited), task(.running, for: 20)) == .healthy)
+    #expect(health(task(.failed, for: 610, after: .exited), task(.running, for: 600)) == .healthy)
     var unhealthy = task(.running, for: 60)
     unhealthy.status.health = TaskHealth(state: .unhealthy, isReady: false)
     #expect(health(unhealthy) == .failing)

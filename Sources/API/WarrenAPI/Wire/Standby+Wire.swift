@@ -52,7 +52,7 @@ extension StandbyGroup {
     if wire.hasRoundTrip { roundTrip = Duration(wire: wire.roundTrip) }
     if wire.hasStoppedDaemon { stoppedDaemon = Timestamp(wire: wire.stoppedDaemon) }
     hasAwaitedReboot = wire.awaitedReboot
-    if wire.hasTrashedSoundCopy { trashedSoundCopy = Timestamp(wire: wire.trashedSoundCopy) }
+    if wire.hasSoundCopy { soundCopy = Timestamp(wire: wire.soundCopy) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -79,7 +79,7 @@ extension StandbyGroup {
       if let roundTrip { $0.roundTrip = roundTrip.wire }
       if let stoppedDaemon { $0.stoppedDaemon = stoppedDaemon.wire }
       $0.awaitedReboot = hasAwaitedReboot
-      if let trashedSoundCopy { $0.trashedSoundCopy = trashedSoundCopy.wire }
+      if let soundCopy { $0.soundCopy = soundCopy.wire }
       $0.restore(unknown)
     }
   }

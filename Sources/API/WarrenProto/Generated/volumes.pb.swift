@@ -656,15 +656,15 @@ package nonisolated struct Warren_V1_StandbyGroup: @unchecked Sendable {
     set {_uniqueStorage()._awaitedReboot = newValue}
   }
 
-  /// the time of the sound copy that a failover moved to the trash
-  package var trashedSoundCopy: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_storage._trashedSoundCopy ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_uniqueStorage()._trashedSoundCopy = newValue}
+  /// the time of the last sound copy, while a writer fails
+  package var soundCopy: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._soundCopy ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._soundCopy = newValue}
   }
-  /// Returns true if `trashedSoundCopy` has been explicitly set.
-  package var hasTrashedSoundCopy: Bool {_storage._trashedSoundCopy != nil}
-  /// Clears the value of `trashedSoundCopy`. Subsequent reads from it will return its default value.
-  package mutating func clearTrashedSoundCopy() {_uniqueStorage()._trashedSoundCopy = nil}
+  /// Returns true if `soundCopy` has been explicitly set.
+  package var hasSoundCopy: Bool {_storage._soundCopy != nil}
+  /// Clears the value of `soundCopy`. Subsequent reads from it will return its default value.
+  package mutating func clearSoundCopy() {_uniqueStorage()._soundCopy = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2488,7 +2488,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StandbyGroup"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}members\0\u{1}policy\0\u{3}primary_node_id\0\u{3}standby_node_id\0\u{1}epoch\0\u{1}generation\0\u{3}sealed_key\0\u{3}promotion_id\0\u{3}last_failover\0\u{3}move_id\0\u{3}former_standby_node_id\0\u{3}former_members\0\u{3}awaits_writers\0\u{3}ready_generation\0\u{1}fault\0\u{3}ready_at_rest\0\u{3}round_trip\0\u{3}stopped_daemon\0\u{3}awaited_reboot\0\u{3}trashed_sound_copy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}members\0\u{1}policy\0\u{3}primary_node_id\0\u{3}standby_node_id\0\u{1}epoch\0\u{1}generation\0\u{3}sealed_key\0\u{3}promotion_id\0\u{3}last_failover\0\u{3}move_id\0\u{3}former_standby_node_id\0\u{3}former_members\0\u{3}awaits_writers\0\u{3}ready_generation\0\u{1}fault\0\u{3}ready_at_rest\0\u{3}round_trip\0\u{3}stopped_daemon\0\u{3}awaited_reboot\0\u{3}sound_copy\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2512,7 +2512,7 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
     var _roundTrip: SwiftProtobuf.Google_Protobuf_Duration? = nil
     var _stoppedDaemon: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _awaitedReboot: Bool = false
-    var _trashedSoundCopy: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _soundCopy: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2544,7 +2544,7 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
       _roundTrip = source._roundTrip
       _stoppedDaemon = source._stoppedDaemon
       _awaitedReboot = source._awaitedReboot
-      _trashedSoundCopy = source._trashedSoundCopy
+      _soundCopy = source._soundCopy
     }
   }
 
@@ -2584,7 +2584,7 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
         case 19: try { try decoder.decodeSingularMessageField(value: &_storage._roundTrip) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._stoppedDaemon) }()
         case 21: try { try decoder.decodeSingularBoolField(value: &_storage._awaitedReboot) }()
-        case 22: try { try decoder.decodeSingularMessageField(value: &_storage._trashedSoundCopy) }()
+        case 22: try { try decoder.decodeSingularMessageField(value: &_storage._soundCopy) }()
         default: break
         }
       }
@@ -2660,7 +2660,7 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
       if _storage._awaitedReboot != false {
         try visitor.visitSingularBoolField(value: _storage._awaitedReboot, fieldNumber: 21)
       }
-      try { if let v = _storage._trashedSoundCopy {
+      try { if let v = _storage._soundCopy {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
       } }()
     }
@@ -2693,7 +2693,7 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
         if _storage._roundTrip != rhs_storage._roundTrip {return false}
         if _storage._stoppedDaemon != rhs_storage._stoppedDaemon {return false}
         if _storage._awaitedReboot != rhs_storage._awaitedReboot {return false}
-        if _storage._trashedSoundCopy != rhs_storage._trashedSoundCopy {return false}
+        if _storage._soundCopy != rhs_storage._soundCopy {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -75,15 +75,18 @@ enum StandbyConditions {
 
   private static func soundCopy(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
     let group = status.group
-    let isInTrash = inputs.now - (group.lastFailover?.at ?? .epoch) < VolumeCopy.trashPeriod
-    let trashed = isInTrash ? group.trashedSoundCopy : nil
-    guard let time = trashed ?? status.replica?.soundAt else { return nil }
-    let place = trashed == nil ? "node \(group.standbyNode ?? "")" : "the trash of node \(group.primary)"
+    let kept = status.replica?.soundAt
+    // A standby's node that is silent may still have the copy, unless a failover has moved that.
+    let hasLeft = status.report?.hasAnswered == true || group.lastFailover?.at ?? .epoch > group.soundCopy ?? .epoch
+    let trashed = group.soundCopy.flatMap { hasLeft && inputs.now - $0 < VolumeCopy.trashPeriod ? $0 : nil }
+    guard let time = kept ?? trashed, !status.placement.doWritersSeemWell(now: inputs.now) else { return nil }
+    let place = kept == nil ? "the trash" : "node \(group.standbyNode ?? "")"
     return Condition(
       "standby-keeps-sound-copy", .warning, ConditionSubject("volume", name), since: time,
-      summary: "a writer of volume \(name) fails, so \(place) keeps its last sound copy, of \(time.inWholeSeconds)",
+      summary: "a writer of volume \(name) has failed, so \(place) keeps its last sound copy, "
+        + "of \(time.inWholeSeconds)",
       nextStep: "if the data is damaged, return to that copy: "
-        + (trashed == nil ? "warren volume failover \(name) --detach; when that has ended: " : "")
+        + (kept == nil ? "" : "warren volume failover \(name) --detach; when that has ended: ")
         + StandbyGroup.commandsToSoundCopy(of: inputs.view.volumes(of: group)))
   }
 

@@ -53,7 +53,7 @@ package enum StandbyGroups {
     }
     group.generation += 1
     group.promotion = nil
-    group.trashedSoundCopy = soundCopy
+    group.soundCopy = soundCopy ?? group.soundCopy
     group.lastFailover = failover ?? group.lastFailover
     try transaction.put(group)
   }

@@ -18,7 +18,18 @@ extension StandbyPlacement {
     if case .starting(let name) = writerState(now: now) { name } else { nil }
   }
 
-  func writerState(now: Timestamp) -> WriterState {
+  /// Whether the writers have started, and none keeps crashing. One crash is no reason to call the operator.
+  package func doWritersSeemWell(now: Timestamp) -> Bool {
+    writerState { $0.hasStartedUp(now: now) && ($0.crashes?.count ?? 0 < 2 || $0.hasRecovered(now: now)) } == .healthy
+  }
+
+  func haveWritersRecovered(now: Timestamp) -> Bool {
+    writerState { $0.hasStartedUp(now: now) && $0.hasRecovered(now: now) } == .healthy
+  }
+
+  func writerState(now: Timestamp) -> WriterState { writerState { $0.hasStartedUp(now: now) } }
+
+  private func writerState(isHealthy: (ClusterTask) -> Bool) -> WriterState {
     let states = users.compactMap { user -> WriterState? in
       let service = user.service
       guard user.uses.contains(where: \.writes), service.dataSlots.contains(user.slot), service.spec.schedule == nil
@@ -27,7 +38,7 @@ extension StandbyPlacement {
       let tasks = view.tasks(ofService: service.id).filter {
         $0.slot == user.slot && $0.isMeantToRun && (user.slot > 0 || $0.nodeID == primary)
       }
-      if tasks.contains(where: { $0.hasStartedUp(now: now) }) { return .healthy }
+      if tasks.contains(where: isHealthy) { return .healthy }
       let hasEnded = tasks.contains { $0.status.state.isTerminal || $0.status.isStopped }
       return hasEnded ? .atRest : .starting(service.spec.name)
     }
@@ -39,5 +50,9 @@ extension ClusterTask {
   fileprivate func hasStartedUp(now: Timestamp) -> Bool {
     guard status.state == .running else { return status.state == .complete }
     return status.health.map { $0.state == .healthy } ?? (now - meta.updatedAt >= StandbyPlacement.startupTime)
+  }
+
+  fileprivate func hasRecovered(now: Timestamp) -> Bool {
+    status.state == .complete || now - ranFrom >= WriterHealth.recoveryTime
   }
 }

@@ -55,7 +55,12 @@ package struct StandbyPlanner {
       if group.standbyNode != old?.standbyNode { group.roundTrip = nil }
       if group.stoppedDaemon != view.node(primary)?.description.startedAt { group.stoppedDaemon = nil }
       if !mayHaveFence(group, placement, in: view) { group.policy.failover = .manual }
-      if members.contains(where: { old?.members[$0.id] != $0.dataID }) { group.readyGeneration = nil }
+      if members.contains(where: { old?.members[$0.id] != $0.dataID }) {
+        group.readyGeneration = nil
+        // A move takes the damage along; other new data ends it.
+        if primary == old?.primary { group.soundCopy = nil }
+      }
+      if group.soundCopy != nil, placement.haveWritersRecovered(now: now) { group.soundCopy = nil }
       try store(group, replacing: old, writers: placement.writerState(now: now), in: &transaction)
     }
     for group in unmatched { try transaction.remove(group) }
@@ -119,7 +124,6 @@ package struct StandbyPlanner {
   ) throws {
     var new = group
     if new.policy.failover == .lossless { try transaction.raiseFeatureLevel(to: .release09) }
-    if writers == .healthy { new.trashedSoundCopy = nil }
     if let writers, new.isReadyAtRest, writers != .atRest { new.readyGeneration = nil }
     let becomesReady = new.readyGeneration == nil && (writers == .healthy || writers == .atRest)
     if new.readyGeneration == nil { new.isReadyAtRest = writers == .atRest }

@@ -5,7 +5,7 @@ import NIOConcurrencyHelpers
 package struct ReplicaReport: Sendable {
   package var replica: Replica?
   /// Whether the standby's node has answered this leader. If so, a nil `replica` means that the node has no copy.
-  var hasAnswered = false
+  package var hasAnswered = false
   /// The copy on the node that used to have the group's standby.
   var formerReplica: Replica?
   /// The directories that the primary cannot write to; nil until it has answered this leader.

@@ -20,6 +20,11 @@ struct StandbyWatch {
       }
       if let primary = view.node(group.primary) { noteReboot(of: primary, in: &group) }
       if let trip = report.roundTrip { note(roundTrip: trip, in: &group) }
+      if let time = report.replica?.soundAt, time != group.soundCopy,
+        !StandbyPlacement(view.volumes(of: group), in: view).doWritersSeemWell(now: now)
+      {
+        group.soundCopy = time
+      }
       followCopies(of: &group, report, in: view)
       if group != old { try transaction.put(group) }
     }

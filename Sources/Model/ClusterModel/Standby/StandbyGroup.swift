@@ -59,8 +59,8 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   package var stoppedDaemon: Timestamp?
   /// Whether the primary went down in an announced reboot, and has not returned.
   package var hasAwaitedReboot = false
-  /// The time of the `SoundCopy` that the last failover moved to the trash. Nil once the writers are healthy again.
-  package var trashedSoundCopy: Timestamp?
+  /// The time of the last `SoundCopy`, until the writers have recovered. It is in the trash once no standby has it.
+  package var soundCopy: Timestamp?
   package var unknown = UnknownFields()
 
   package init(id: Identifier<StandbyGroup>, primary: NodeID) {

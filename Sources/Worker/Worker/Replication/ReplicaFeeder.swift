@@ -22,6 +22,7 @@ actor ReplicaFeeder {
     var server: PostgresServer?
     /// The server's `settingsVersion` before the last copy.
     var copiedSettings: Int?
+    var writers = WriterWatch()
 
     /// Whether the log brings all that the next copy would.
     var mayCopyRarely: Bool {
@@ -45,14 +46,19 @@ actor ReplicaFeeder {
 
   private let source: any ReplicaSource
   private let store: ReplicaStore
+  private let listTasks: ReplicationReconciler.ListTasks
   private let makeSender: MakeSender
   private let logger: Logger
   private let jobs = GroupJobs()
   private var groups: [String: Group] = [:]
 
-  init(source: any ReplicaSource, store: ReplicaStore, logger: Logger, makeSender: @escaping MakeSender) {
+  init(
+    source: any ReplicaSource, store: ReplicaStore, logger: Logger,
+    listTasks: @escaping ReplicationReconciler.ListTasks, makeSender: @escaping MakeSender
+  ) {
     self.source = source
     self.store = store
+    self.listTasks = listTasks
     self.makeSender = makeSender
     self.logger = logger
   }
@@ -108,6 +114,17 @@ actor ReplicaFeeder {
     _ = try? await jobs.run(plan.id, isPreemptible: true) {
       try await self.send(plan, .copy(maxFreeze: plan.policy.maxFreeze), options) { _, _ in }
     }
+  }
+
+  /// Notices a failure between two copies. By the next copy, the operator may have stopped the writer.
+  func watchWriters() async {
+    if groups.isEmpty { return }
+    let tasks = await listTasks()
+    for group in scheduled { _ = writers(of: group.plan, among: tasks) }
+  }
+
+  private func writers(of plan: StandbyPlan, among tasks: [ClusterTask]) -> WriterHealth {
+    groups[plan.id]?.writers.look(at: plan, among: tasks, now: NodeTime.now.date) ?? .starting
   }
 
   /// Records which data is on a file system that no longer accepts writes, so that the leader can fail it over.
@@ -251,6 +268,7 @@ actor ReplicaFeeder {
       try await report(done, total)
     }
     sender.options = options
+    sender.writers = { await self.writers(of: plan, among: await self.listTasks()) }
     let settings = groups[plan.id]?.server?.settingsVersion
     do {
       let outcome = try await sender.send(method)

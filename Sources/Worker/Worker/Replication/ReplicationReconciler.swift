@@ -65,12 +65,9 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     walStreams = databases.map { WALStreams(store: store, peers: peers, containers: $0.containers, logger: logger) }
     let keeper = ReplicaKeeper(store: store, probe: probe, streams: walStreams, logger: logger)
     let listTasks = NIOLockedValueBox<ListTasks>({ [] })
-    let feeder = ReplicaFeeder(source: source, store: store, logger: logger) { plan, report in
-      var sender = ReplicaSender(
-        plan: plan, peers: peers, source: source, store: store, isFenced: isFenced, report: report)
-      let list = listTasks.withLockedValue { $0 }
-      sender.writers = { WriterHealth(of: plan, among: await list(), now: NodeTime.now.date) }
-      return sender
+    let tasks: ListTasks = { await listTasks.withLockedValue { $0 }() }
+    let feeder = ReplicaFeeder(source: source, store: store, logger: logger, listTasks: tasks) {
+      ReplicaSender(plan: $0, peers: peers, source: source, store: store, isFenced: isFenced, report: $1)
     }
     node = peers.node
     self.peers = peers
@@ -166,6 +163,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     defer { isWatchingDisks = false }
     if NodeTime.now.uptime >= nextDiskCheck {
       nextDiskCheck = NodeTime.now.uptime + Self.diskCheckInterval
+      await feeder.watchWriters()
       await feeder.checkDisks()
       await keeper.checkDisks()
     }

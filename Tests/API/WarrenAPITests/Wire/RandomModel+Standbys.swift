@@ -37,7 +37,7 @@ extension RandomModel {
     value.roundTrip = optional { $0.duration() }
     value.stoppedDaemon = optional { $0.time() }
     value.hasAwaitedReboot = bool()
-    value.trashedSoundCopy = optional { $0.time() }
+    value.soundCopy = optional { $0.time() }
     value.unknown = unknown()
     return value
   }
