@@ -85,11 +85,14 @@ done
 check "the oldest copy has given way" has_copies large '3 2'
 image large filler 'busybox dd if=/dev/zero of=/data/more bs=64k'
 check "a migration that fills the disk is stopped" refuses 1 'has run low' api stack update large
-require "the disk stays short" on h1 sh -c \
-  'fallocate -l $(($(df --output=avail -B1 /var/lib/warren | tail -n 1) - 5000000)) /var/lib/warren/ballast'
+# fill NAME: takes the room that is free, and fails if that is little.
+fill() {
+  on h1 sh -c 'cd /var/lib/warren; room=$(df --output=avail -m . | tail -n 1)
+    [ "$room" -gt 20 ] && fallocate -l $((room - 5))M "$0"' "$1"
+}
+require "the disk stays short" eventually 30 fill ballast
 check "all copies but the newest give way" eventually 120 has_copies large 3
-require "and it is short again" on h1 sh -c \
-  'fallocate -l $(($(df --output=avail -B1 /var/lib/warren | tail -n 1) - 5000000)) /var/lib/warren/more-ballast'
+require "and their room is taken too" eventually 30 fill more-ballast
 sleep 50
 check "the other stack's trash is whole" says notes_rows api volume list --deleted
 check "a condition names the command that frees the room" \
