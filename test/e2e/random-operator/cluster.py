@@ -111,7 +111,7 @@ class Cluster:
         for task in tasks:
             if task["id"] in running and task["status"]["state"] == "TASK_STATE_RUNNING":
                 continue
-            if self._may_wait(task):
+            if self._may_wait(task, is_only_replica=wanted == 1):
                 self.waiting.add(name)
             else:
                 unrest.append(f"{name}.{task.get('slot', 0)} on {task.get('nodeId')}: {task['status']}")
@@ -119,24 +119,25 @@ class Cluster:
             unrest.append(f"{name} is rolling")
         return unrest
 
-    def _may_wait(self, task: Any) -> bool:
+    def _may_wait(self, task: Any, is_only_replica: bool) -> bool:
         """Only for data that is out of reach, and it has to say where that is."""
         message = task["status"].get("message", "")
         keys = keys_of({"name": task["serviceName"], "task": task["spec"]}, task.get("slot", 0))
+        ties = {key for key in keys if is_only_replica or kind(key) != "anonymous"}
         says_gone = re.search("missing|trash|is not in|not on this node|which was removed", message)
         if keys & (self.resurrected | self.erased) and says_gone:
             return True
         if self.lost and task.get("nodeId") == self.node_ids[self.lost]:
             # The task's status is the last that its node reported, so only the table can explain it.
             table = self.hosts.warren("service", "ps", task["serviceName"]).stdout
-            return any(kind(key) != "anonymous" for key in keys) and "is down; it waits, because" in table
+            return bool(ties) and "is down; it waits, because" in table
         absent = set() if task["serviceName"] in self.step.deployed else self.absent_nodes()
         # An undelete or an adoption has brought one of its volumes back on the other node.
         if {self.host_of(key) for key in keys if kind(key) != "anonymous"} >= set(WORKERS):
             absent |= set(self.node_ids.values())
         if any(re.search(rf"\b{node}\b", message) for node in absent):
             return True
-        has_data_there = any(self.host_of(key) == self.lost for key in keys if kind(key) != "anonymous")
+        has_data_there = any(self.host_of(key) == self.lost for key in ties)
         # The other node is not enough for it, or it is tied to another service's data.
         return bool(self.lost and not has_data_there and message and task["status"]["state"] == "TASK_STATE_PENDING")
 
