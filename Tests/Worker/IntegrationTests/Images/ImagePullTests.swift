@@ -152,7 +152,8 @@ import WorkerTestKit
       try registry.storage.put(image, repository: "slow", tag: "v1")
       let upper = URL(filePath: registry.storage.blobPath(image.manifest.layers[1].digest))
       let whole = try Data(contentsOf: upper)
-      try whole.prefix(1).write(to: upper)
+      // With a stored byte, the next attempt would ask for a range, and give up at its refusal.
+      try Data().write(to: upper)
       var configuration = RegistryConfiguration(hostDirectories: [])
       configuration.retry.attempts = 100
       configuration.retry.limit = .milliseconds(500)
