@@ -22,7 +22,7 @@ import Testing
     let known: [SeededBug: UInt64] = [
       .givesBackWithoutCopy: 17, .startNotStored: 26, .planTakenForDurable: 74, .restartRenewsFence: 18,
       .grantNotStored: 833, .startsWithoutGrant: 4, .noKernelFence: 7, .standbyNotAsked: 19, .noReadBarrier: 134,
-      .leaseCountedFromAnswer: 19, .liftsFenceUnanswered: 1300,
+      .leaseCountedFromAnswer: 19, .liftsFenceUnanswered: 5,
     ]
     #expect(throws: LeaseViolation.self) {
       for seed in known[bug, default: 1]...2000 { try LeaseSimulation(seed: seed, bug: bug).run() }

@@ -72,6 +72,11 @@ struct Faults {
     }
   }
 
+  /// Most stops among the faults find no leader. This one comes before them, or among the first.
+  func stopPrimaryInOrder() {
+    if let primary = world.machine(world.group.primary) { stopInOrder(primary, for: world.time(upTo: 70)) }
+  }
+
   /// The daemon ends after its wait for the leader, or earlier on a second signal.
   private func stopInOrder(_ machine: Machine, for length: VirtualTime) {
     guard let daemon = machine.daemon, machine.isAwake else { return }

@@ -103,6 +103,7 @@ package final class LeaseSimulation: SimulatedRun {
         .seconds(40) + world.time(upTo: 60), world.random.chance(50) ? faults.cutPowerOfSite : faults.stallPrimary)
     }
     world.slowShare = world.random.pick([0, 0, 5, 40]) ?? 0
+    if world.stopsInOrder { world.after(world.time(upTo: 20), faults.stopPrimaryInOrder) }
     for _ in 0..<world.random.int(in: 5...120) {
       world.after(world.random.int(in: 0..<Self.faultsEnd), faults.strike)
     }
