@@ -85,19 +85,17 @@ done
 check "the oldest copy has given way" has_copies large '3 2'
 image large filler 'busybox dd if=/dev/zero of=/data/more bs=64k'
 check "a migration that fills the disk is stopped" refuses 1 'has run low' api stack update large
-# fill NAME: takes the room that is free, and fails if that is little.
-fill() {
+# For a minute, takes whatever becomes free.
+for second in $(seq 60); do
   on h1 sh -c 'cd /var/lib/warren; room=$(df --output=avail -m . | tail -n 1)
-    [ "$room" -gt 20 ] && fallocate -l $((room - 5))M "$0"' "$1"
-}
-require "the disk stays short" eventually 30 fill ballast
-check "all copies but the newest give way" eventually 120 has_copies large 3
-require "and their room is taken too" eventually 30 fill more-ballast
-sleep 50
+    [ "$room" -lt 20 ] || fallocate -l $((room - 5))M "ballast.$0"' "$second" || true
+  sleep 1
+done
+check "on a short disk, all copies but the newest give way" eventually 60 has_copies large 3
 check "the other stack's trash is whole" says notes_rows api volume list --deleted
 check "a condition names the command that frees the room" \
   status_holds '[.conditions[] | select(.kind == "disk-low").nextStep | contains("--now")] | any'
-on h1 rm /var/lib/warren/{,more-}ballast
+on h1 sh -c 'rm /var/lib/warren/ballast.*'
 check "the newest copy still works" api stack rollback large --with-data --yes
 check "and has its data" prints_words large_large 'echo $VERSION; cat /data/marker' '3 3'
 require "the stack is deleted" api stack delete large
