@@ -6,7 +6,7 @@ import OCI
 ///
 /// Any such image goes once its tag has moved to another image, or newer versions have pushed it out of its service's
 /// history. Otherwise one that a user has loaded or named stays until a prune, since its name would then fetch
-/// somebody else's image from a registry. What can be built, pulled or copied again gives way.
+/// an unrelated image from a registry. A short disk loses only images that can be built, pulled or copied again.
 struct ImageRetention {
   static let period = Duration.seconds(7 * 86_400)
   /// How long a never-used image is kept even on a node that is low on disk space. This gives a deploy time to build

@@ -9,7 +9,8 @@ package enum WriterHealth: Int, Comparable, Codable, Sendable {
 
   /// How long a task without a health check has to run to count as healthy.
   package static let startupTime = Duration.seconds(10)
-  /// It is long, because a wrapper script or a database's recovery may take minutes to reach the damage again.
+  /// How long writers have to be healthy after a failure. A wrapper script or a database's recovery may take minutes
+  /// to reach the damage again.
   package static let recoveryTime = CrashStreak.window
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }

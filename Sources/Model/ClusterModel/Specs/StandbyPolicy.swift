@@ -1,11 +1,11 @@
 /// How a volume is copied to another node, and when that copy takes over.
 package struct StandbyPolicy: Hashable, Sendable {
   package enum Failover: UInt8, Sendable, CaseIterable {
-    /// Only by command. The writers have no fence.
+    /// The standby takes over only by command. The writers have no fence.
     case manual = 1
-    /// By itself, and loses up to `maxLoss`.
+    /// The standby takes over automatically, and may lose the writes of up to `maxLoss`.
     case auto
-    /// By itself if that loses nothing, and otherwise by command.
+    /// The standby takes over automatically if no write is lost, and otherwise by command.
     case lossless
 
     /// Whether the writers need a lease, and are cut off when it ends.

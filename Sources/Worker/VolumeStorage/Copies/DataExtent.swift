@@ -3,7 +3,7 @@ import FileCopy
 import Glibc
 import SystemPackage
 
-/// What a look at some data has found, before it is copied.
+/// The size or kind of a volume or path, which decides whether a backup saves it by default.
 package enum DataExtent: Equatable, Sendable {
   /// The size of its files. Counting stops once that exceeds the limit, because a library may take hours to walk.
   case files(bytes: Int64)
