@@ -27,12 +27,12 @@ check "the other worker has no catalog" equal "$(catalog_rows h3)" 0
 check "a manager answers its administrators" says '"Name":"web"' on h1 curl -sS --unix-socket /run/warren/docker.sock http://docker/services
 check "and nobody else" equal "$(on h1 stat -c %a /run/warren/docker.sock)" 660
 
-ask /events -N -m 5 >"$log/events" 2>/dev/null &
-sleep 0.5
+# The stream lasts until the daemon is killed below. Its headers show that it has begun.
+ask /events -N -m 300 -D "$log/headers" >"$log/events" 2>/dev/null &
+require "a client follows the events" eventually 60 grep -q 200 "$log/headers"
 api service update web --force >/dev/null 2>&1
-wait $! || true
-check "an update starts a container, and ends and removes the old one" \
-  equal "$(jq -r .Action "$log/events" | sort | xargs)" "destroy die start"
+saw_update() { equal "$(jq -r .Action "$log/events" | sort | xargs)" "destroy die start"; }
+check "an update starts a container, and ends and removes the old one" eventually 60 saw_update
 address=$(addresses web)
 
 before=$(pid)
