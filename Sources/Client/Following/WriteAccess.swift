@@ -21,7 +21,7 @@ struct WriteAccess {
   /// - Returns: who can write the directory or one of its entries, and how to end that; nil if only the owner can.
   func problem(withGitDirectory path: String) -> String? {
     let entries = ((try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []).sorted()
-    return problem(with: path) ?? entries.lazy.compactMap { otherWriter(of: "\(path)/\($0)") }.first
+    return problem(with: path) ?? entries.compactMap { otherWriter(of: "\(path)/\($0)") }.first
   }
 
   /// - Returns: who can write or replace the file, and how to end that; nil if only the owner can.
@@ -36,7 +36,7 @@ struct WriteAccess {
     let paths = (places + [file]).flatMap { place in
       sequence(first: URL(filePath: place)) { $0.path == "/" ? nil : $0.deletingLastPathComponent() }.map(\.path)
     }
-    return paths.distinct(by: \.self).lazy.compactMap { otherWriter(of: $0, isAncestor: !file.realPath.hasSuffix($0)) }
+    return paths.distinct(by: \.self).compactMap { otherWriter(of: $0, isAncestor: !file.realPath.hasSuffix($0)) }
       .first
   }
 

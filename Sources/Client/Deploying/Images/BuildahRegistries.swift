@@ -20,7 +20,7 @@ struct BuildahRegistries {
       inherited["CONTAINERS_REGISTRIES_CONF"], inherited["HOME"].map { "\($0)/.config/containers/registries.conf" },
       "/etc/containers/registries.conf",
     ]
-    let own = paths.lazy.compactMap { try? String(contentsOfFile: $0 ?? "", encoding: .utf8) }.first ?? ""
+    let own = paths.compactMap { try? String(contentsOfFile: $0 ?? "", encoding: .utf8) }.first ?? ""
     try configuration(extending: own).write(toFile: "\(directory)/registries.conf", atomically: false, encoding: .utf8)
     var variables = ["CONTAINERS_REGISTRIES_CONF": "\(directory)/registries.conf"]
 
