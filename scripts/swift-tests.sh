@@ -14,7 +14,7 @@ source scripts/cgroups.sh
 
 needs_root=(
   'VolumeStorageTests\.'
-  'WorkerTests\.(AgentSecret|CatalogReconciler|PathGuard|Replica(Damage|Fault|Proof|Transfer)|Restic|VolumeReconciler|WALReplay)Tests'
+  'WorkerTests\.(AgentSecret|CatalogReconciler|PathGuard|Replica(Damage|Fault|Proof|Server|Transfer)|Restic|VolumeReconciler)Tests'
   'WarrenCommandsTests\.(DiskFault|WorkerMembership)Tests'
   'RaftStorageTests\.LogDiskFullTests'
   'HealthProbesTests\.(Connection|Descriptor)Tests'

@@ -65,6 +65,8 @@ matches() {
   # Before 0.9.0, a file's standby without the key was manual. No such recorded file has the key.
   [ "$1" != compose ] || is_at_least 0.9.0 ||
     filter='del(.. | objects | .failover | select(. == "FAILOVER_MODE_MANUAL"))'
+  # Since 0.9.0, no copies are made while a log streams.
+  filter+=' | del(.. | objects | .keepsInterval)'
   # h5 has the restored backup, in which a schedule goes on from the time of the restore.
   [ "$*" != 'services view_services h5' ] || filter+=' | del(.[].scheduleState.since)'
   "${@:2}" | "$COMPATIBILITY/contains.py" <(jq "$filter" "$release/expected/$1.json")

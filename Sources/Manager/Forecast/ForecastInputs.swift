@@ -12,6 +12,7 @@ package struct ForecastInputs: Sendable {
     var replica: Replica?
     var takesWrites = true
     var hasImages = true
+    var notKept: [String] = []
   }
 
   /// Equal for two inputs if their forecasts agree on what stops. It is much cheaper to compute than a forecast.
@@ -33,7 +34,9 @@ package struct ForecastInputs: Sendable {
     self.view = view
     self.now = now
     standbys = reports.mapValues {
-      Standby(replica: $0.replica, takesWrites: !$0.isStandbyUnwritable, hasImages: $0.imageProblem.isEmpty)
+      Standby(
+        replica: $0.replica, takesWrites: !$0.isStandbyUnwritable, hasImages: $0.imageProblem.isEmpty,
+        notKept: $0.notKept)
     }
   }
 
@@ -56,9 +59,12 @@ package struct ForecastInputs: Sendable {
     self.init(simulation.view, reports: [:], now: now)
     for var group in self.view.standbyGroups {
       group.readyGeneration = group.generation
+      // The primary's node would refuse a standby server for a database that shares its group.
+      group.commits = CommitState(generation: group.generation, counter: 1, isInSync: group.members.count == 1)
       self.view.set(group)
       var replica = Replica(epoch: group.epoch, generation: group.generation)
       replica.isFenced = true
+      replica.commits = group.commits
       replica.confirmedAt = now
       replica.dataIDs = Set(group.members.values)
       standbys[group.id] = Standby(replica: replica)
@@ -79,9 +85,9 @@ package struct ForecastInputs: Sendable {
     let states = view.standbyGroups.map { group in
       let standby = standbys[group.id] ?? Standby()
       let copy = standby.replica.map {
-        [$0.generation == group.generation, $0.isFenced, $0.age > group.policy.maxLoss]
+        [$0.generation == group.generation, $0.isFenced, $0.age > group.policy.maxLoss, group.isInSync($0)]
       }
-      return (group.id, [standby.takesWrites, standby.hasImages] + (copy ?? []))
+      return (group.id, [standby.takesWrites, standby.hasImages, standby.notKept.isEmpty] + (copy ?? []))
     }
     return Stamp(tables: tables, imageShortages: imageShortages, standbys: Dictionary(uniqueKeysWithValues: states))
   }

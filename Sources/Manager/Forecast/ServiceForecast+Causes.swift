@@ -183,10 +183,18 @@ extension ServiceForecast {
     if let lasting {
       return Explanation(cause: .data, reason: reason, advice: "no automatic failover is possible: \(lasting)")
     }
+    // A standby server that is in sync takes over by itself.
+    let needsAuto =
+      placement.database == nil || placement.records.count > 1 || placement.policy?.failover == .manual
+      || [.off, .async].contains(placement.policy?.wal)
+    if !needsAuto, placement.policy != nil {
+      let advice = "wait until its standby server is in sync; see: warren volume inspect \(name)"
+      return Explanation(cause: .data, reason: reason, advice: advice)
+    }
     let cure =
       service.spec.stack == nil || placement.policy != nil
-      ? "warren volume update \(name) --standby --failover auto"
-      : "give the service 'x-warren: {standby: {failover: auto}}'"
+      ? "warren volume update \(name) --standby\(needsAuto ? " --failover auto" : "")"
+      : "give the service 'x-warren: {standby: \(needsAuto ? "{failover: auto}" : "true")}'"
     return Explanation(cause: .data, reason: reason, advice: "\(cure); with that, \(StandbyPolicy.leaseCost)")
   }
 

@@ -52,6 +52,9 @@ struct ServiceForecast {
     case .failsOver:
       guard let group = loss.failedOver[service.id], !loss.before.volumes(of: group).needNoCopy else { break }
       let replica = loss.inputs.standbys[group.id]?.replica
+      let notKept = replica?.walAge == nil ? [] : loss.inputs.standbys[group.id]?.notKept ?? []
+      if !notKept.isEmpty { effect.reason = "it does not keep \(notKept.joined(separator: " or "))" }
+      if replica.map(group.isInSync) == true { break }
       let age = Duration.seconds((replica?.age.components.seconds ?? 0) + 1)
       let countsFromLog = replica.map { $0.walAge == $0.age } == true
       effect.writesAtStake = (countsFromLog ? age : max(group.policy.interval, age)).wire

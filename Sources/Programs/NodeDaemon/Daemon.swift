@@ -70,8 +70,7 @@ package enum Daemon {
       if let worker { pages.usage = { await worker.operations.usage() } }
       pages.certificateExpiries = parts.certificateExpiries
       pages.conditions = parts.conditions
-      pages.standbyAges = parts.standbyAges
-      pages.walLags = parts.walLags
+      pages.standbys = parts.standbys
       services.append(
         ObservabilityServer(
           host: address.host, port: address.port, isRequired: configuration.metricsAddressIsRequired, ports: metrics,

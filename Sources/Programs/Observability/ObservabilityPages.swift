@@ -17,10 +17,8 @@ package struct ObservabilityPages: Sendable {
   package var usage: @Sendable () async -> [ResourceUsage] = { [] }
   /// Returns the cluster's conditions. Nil on a worker.
   package var conditions: (@Sendable () -> [Condition])?
-  /// Returns the age of each volume's standby copy. The result is empty unless this node is the leader.
-  package var standbyAges: @Sendable () -> [String: Duration?] = { [:] }
-  /// Like `standbyAges`, for the databases' streamed logs.
-  package var walLags: @Sendable () -> [String: Duration?] = { [:] }
+  /// Returns each volume's standby. The result is empty unless this node is the leader.
+  package var standbys: @Sendable () -> [String: StandbyFigures] = { [:] }
   package var certificateExpiries: (@Sendable () -> [String: Timestamp])?
 
   package init(registry: PrometheusRegistry, checks: [SelfCheck], patience: Duration = .seconds(2)) {
@@ -39,8 +37,7 @@ package struct ObservabilityPages: Sendable {
       var body = PrometheusText.render(registry.families) + ProcessMetrics.render() + tasks
       if let certificateExpiries { body += CertificateMetrics.render(certificateExpiries()) }
       if let conditions { body += ConditionMetrics.render(conditions()) }
-      body += StandbyMetrics.render(standbyAges())
-      body += StandbyMetrics.render(walLags(), as: "warren_standby_wal_lag_seconds")
+      body += StandbyMetrics.render(standbys())
       return Answer(status: .ok, contentType: PrometheusText.contentType, body: body)
     case "/live": return Answer(status: .ok, body: "ok\n")
     case "/ready": return await ready()

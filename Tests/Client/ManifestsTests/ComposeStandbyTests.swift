@@ -23,21 +23,19 @@ import Testing
     policy.failover = .auto
     policy.maxLoss = .seconds(120)
     policy.maxFreeze = .seconds(1)
+    policy.wal = .off
     let spec = try Documents().stack(file).services[0].spec
     #expect(spec.standbys == ["/db": policy, "/anonymous": StandbyPolicy()])
     #expect(spec.backups["/db"] == BackupPolicy(.off))
   }
 
-  @Test func aStreamedLogKeepsOnlyAnIntervalThatTheFileGives() throws {
-    let file = """
-      services:
-        a: {image: app, x-warren: {standby: {wal: true, failover: auto, max_loss: 30s}}}
-        b: {image: app, x-warren: {standby: {wal: true, every: 1m}}}
-        c: {image: app, x-warren: {standby: {every: 1m}}}
-      """
-    let policies = try Documents().stack(file).services.map(\.spec).sorted { $0.name < $1.name }.map(\.defaultStandby)
-    #expect(policies.map { $0?.streamsWAL } == [true, true, false])
-    #expect(policies.map { $0?.keepsInterval } == [false, true, false])
+  @Test(arguments: [
+    ("true", StandbyPolicy.WAL.automatic), ("{every: 1m}", .off), ("{bandwidth: 1MiB}", .off), ("{wal: false}", .off),
+    ("{wal: true, failover: auto, max_loss: 30s}", .required), ("{every: 1h, wal: sync}", .sync),
+    ("{wal: async, every: 1h}", .async),
+  ]) func theSettingsOfCopiesChooseCopiesUnlessWALIsSet(standby: String, wal: StandbyPolicy.WAL) throws {
+    let stack = try Documents().stack("services: {a: {image: app, x-warren: {standby: \(standby)}}}")
+    #expect(stack.services.first?.spec.defaultStandby?.wal == wal)
   }
 
   @Test func aStreamedLogIsNoDefaultForAFile() {

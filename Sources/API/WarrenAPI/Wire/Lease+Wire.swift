@@ -6,6 +6,8 @@ extension LeaseRequest {
   package init(wire: Warren_V1_LeaseRequest) {
     if wire.hasStoppingDaemon {
       self = .pause(group: wire.groupID, daemon: Timestamp(wire: wire.stoppingDaemon))
+    } else if wire.hasCommits {
+      self = .commits(group: wire.groupID, CommitState(wire: wire.commits))
     } else if wire.taskID.isEmpty {
       self = .lease(group: wire.groupID, epoch: wire.epoch)
     } else {
@@ -26,6 +28,9 @@ extension LeaseRequest {
         // Without an epoch, a leader of 0.8.0 grants nothing.
         $0.groupID = group
         $0.stoppingDaemon = daemon.wire
+      case .commits(let group, let state):
+        $0.groupID = group
+        $0.commits = state.wire
       }
     }
   }

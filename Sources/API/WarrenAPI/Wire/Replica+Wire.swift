@@ -13,6 +13,7 @@ extension Replica {
     age = Duration(wire: wire.age)
     isAgeEstimated = wire.ageEstimated
     if wire.hasWalAge { walAge = Duration(wire: wire.walAge) }
+    if wire.hasCommits { commits = CommitState(wire: wire.commits) }
     if wire.hasSoundAt { soundAt = Timestamp(wire: wire.soundAt) }
   }
 
@@ -28,6 +29,7 @@ extension Replica {
       $0.age = age.wire
       $0.ageEstimated = isAgeEstimated
       if let walAge { $0.walAge = walAge.wire }
+      if let commits { $0.commits = commits.wire }
       if let soundAt { $0.soundAt = soundAt.wire }
     }
   }
@@ -47,6 +49,8 @@ extension ReplicaStatus {
     unwritableDataIDs = Set(wire.unwritableDataIds)
     walProblem = wire.walProblem.clipped(toBytes: 400)
     walDetail = wire.walDetail.clipped(toBytes: 700)
+    asyncReason = wire.asyncReason.clipped(toBytes: 400)
+    notKept = wire.notKept.prefix(4).map { $0.clipped(toBytes: 200) }
     if wire.hasRoundTrip { roundTrip = Duration(wire: wire.roundTrip) }
   }
 
@@ -65,6 +69,8 @@ extension ReplicaStatus {
       $0.unwritableDataIds = unwritableDataIDs.sorted()
       $0.walProblem = walProblem
       $0.walDetail = walDetail
+      $0.asyncReason = asyncReason
+      $0.notKept = notKept
       if let roundTrip { $0.roundTrip = roundTrip.wire }
     }
   }

@@ -3,17 +3,23 @@ import FoundationEssentials
 package import WarrenProto
 
 extension StandbyPolicy {
-  /// - Parameter base: the policy that supplies a value for each field that the message omits.
-  package init(wire: Warren_V1_StandbyPolicy, base: StandbyPolicy = StandbyPolicy()) throws(WarrenError) {
-    self = base
+  /// - Parameter base: the policy that supplies a value for each field that the message omits. Without one, the message
+  ///   is a whole policy, which 0.8.0 may have written.
+  package init(wire: Warren_V1_StandbyPolicy, base: StandbyPolicy? = nil) throws(WarrenError) {
+    self = base ?? StandbyPolicy()
     if wire.hasNodeID { node = NodeID(wire: wire.nodeID) }
     if wire.hasInterval { interval = Duration(wire: wire.interval) }
-    failover = try Failover(wire: wire.failover, default: base.failover, field: "StandbyPolicy.failover")
+    failover = try Failover(wire: wire.failover, default: failover, field: "StandbyPolicy.failover")
     if wire.hasMaxLoss { maxLoss = Duration(wire: wire.maxLoss) }
     if wire.hasMaxFreeze { maxFreeze = Duration(wire: wire.maxFreeze) }
     if wire.hasBandwidth { bandwidth = wire.bandwidth == 0 ? nil : wire.bandwidth }
-    if wire.hasWal { streamsWAL = wire.wal }
-    keepsInterval = streamsWAL && (wire.keepsInterval || base.keepsInterval)
+    switch wire.walMode {
+    case .automatic: wal = .automatic
+    case .required: wal = .required
+    case .sync: wal = .sync
+    case .unspecified: if wire.hasWal || base == nil { wal = wire.wal ? .async : .off }
+    case .UNRECOGNIZED: throw WarrenError(.invalidArgument, "this version does not know that 'wal'; upgrade Warren")
+    }
   }
 
   package var wire: Warren_V1_StandbyPolicy {
@@ -25,8 +31,8 @@ extension StandbyPolicy {
       $0.maxLoss = maxLoss.wire
       $0.maxFreeze = maxFreeze.wire
       if let bandwidth { $0.bandwidth = bandwidth }
-      if streamsWAL { $0.wal = true }
-      $0.keepsInterval = keepsInterval
+      if wal.isRequired { $0.wal = true }
+      $0.walMode = [.automatic: .automatic, .required: .required, .sync: .sync][wal] ?? .unspecified
     }
   }
 }
@@ -53,6 +59,11 @@ extension StandbyGroup {
     if wire.hasStoppedDaemon { stoppedDaemon = Timestamp(wire: wire.stoppedDaemon) }
     hasAwaitedReboot = wire.awaitedReboot
     if wire.hasSoundCopy { soundCopy = Timestamp(wire: wire.soundCopy) }
+    if wire.hasServer {
+      let spec = try TaskSpec(wire: wire.server.spec)
+      server = StandbyServer(serviceName: wire.server.serviceName, slot: Int(wire.server.slot), spec: spec)
+    }
+    if wire.hasCommits { commits = CommitState(wire: wire.commits) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -80,7 +91,27 @@ extension StandbyGroup {
       if let stoppedDaemon { $0.stoppedDaemon = stoppedDaemon.wire }
       $0.awaitedReboot = hasAwaitedReboot
       if let soundCopy { $0.soundCopy = soundCopy.wire }
+      if let server {
+        $0.server.serviceName = server.serviceName
+        $0.server.slot = UInt32(clamping: server.slot)
+        $0.server.spec = server.spec.wire
+      }
+      if let commits { $0.commits = commits.wire }
       $0.restore(unknown)
+    }
+  }
+}
+
+extension CommitState {
+  init(wire: Warren_V1_CommitState) {
+    self.init(generation: wire.generation, counter: wire.counter, isInSync: wire.inSync)
+  }
+
+  var wire: Warren_V1_CommitState {
+    .with {
+      $0.generation = generation
+      $0.counter = counter
+      $0.inSync = isInSync
     }
   }
 }

@@ -98,6 +98,7 @@ package nonisolated struct Warren_V1_LossEffect: Sendable {
   package var advice: String = String()
 
   /// Of "fails-over": the interval between two copies, or the standby's age if that is more. A copy's duration adds to it.
+  /// Absent if no write is at stake.
   package var writesAtStake: SwiftProtobuf.Google_Protobuf_Duration {
     get {_writesAtStake ?? SwiftProtobuf.Google_Protobuf_Duration()}
     set {_writesAtStake = newValue}

@@ -282,6 +282,56 @@ package nonisolated enum Warren_V1_RestartCondition: SwiftProtobuf.Enum, Swift.C
 
 }
 
+package nonisolated enum Warren_V1_WALMode: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+
+  /// the field wal decides
+  case unspecified // = 0
+
+  /// a standby server where one is possible; synchronous if it is near
+  case automatic // = 1
+
+  /// the same, but only for PostgreSQL
+  case `required` // = 2
+
+  /// synchronous at any distance
+  case sync // = 3
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .automatic
+    case 2: self = .required
+    case 3: self = .sync
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .automatic: return 1
+    case .required: return 2
+    case .sync: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_WALMode] = [
+    .unspecified,
+    .automatic,
+    .required,
+    .sync,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_FailoverMode: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -1698,7 +1748,7 @@ package nonisolated struct Warren_V1_StandbyPolicy: Sendable {
   /// Clears the value of `bandwidth`. Subsequent reads from it will return its default value.
   package mutating func clearBandwidth() {self._bandwidth = nil}
 
-  /// stream PostgreSQL's write-ahead log.
+  /// PostgreSQL must get a standby server; without wal_mode, an asynchronous one
   package var wal: Bool {
     get {_wal ?? false}
     set {_wal = newValue}
@@ -1708,8 +1758,7 @@ package nonisolated struct Warren_V1_StandbyPolicy: Sendable {
   /// Clears the value of `wal`. Subsequent reads from it will return its default value.
   package mutating func clearWal() {self._wal = nil}
 
-  /// with wal: the interval was chosen, and also holds while the log streams
-  package var keepsInterval: Bool = false
+  package var walMode: Warren_V1_WALMode = .unspecified
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1785,6 +1834,10 @@ nonisolated extension Warren_V1_MountKind: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_RestartCondition: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0RESTART_CONDITION_UNSPECIFIED\0\u{1}RESTART_CONDITION_ANY\0\u{1}RESTART_CONDITION_ON_FAILURE\0\u{1}RESTART_CONDITION_NONE\0")
+}
+
+nonisolated extension Warren_V1_WALMode: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0WAL_MODE_UNSPECIFIED\0\u{1}WAL_MODE_AUTOMATIC\0\u{1}WAL_MODE_REQUIRED\0\u{1}WAL_MODE_SYNC\0")
 }
 
 nonisolated extension Warren_V1_FailoverMode: SwiftProtobuf._ProtoNameProviding {
@@ -3771,7 +3824,7 @@ nonisolated extension Warren_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StandbyPolicy"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}interval\0\u{1}failover\0\u{3}max_loss\0\u{3}max_freeze\0\u{1}bandwidth\0\u{1}wal\0\u{3}keeps_interval\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}interval\0\u{1}failover\0\u{3}max_loss\0\u{3}max_freeze\0\u{1}bandwidth\0\u{1}wal\0\u{4}\u{2}wal_mode\0\u{c}\u{8}\u{1}")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3786,7 +3839,7 @@ nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProto
       case 5: try { try decoder.decodeSingularMessageField(value: &self._maxFreeze) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self._bandwidth) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self._wal) }()
-      case 8: try { try decoder.decodeSingularBoolField(value: &self.keepsInterval) }()
+      case 9: try { try decoder.decodeSingularEnumField(value: &self.walMode) }()
       default: break
       }
     }
@@ -3818,8 +3871,8 @@ nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._wal {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
     } }()
-    if self.keepsInterval != false {
-      try visitor.visitSingularBoolField(value: self.keepsInterval, fieldNumber: 8)
+    if self.walMode != .unspecified {
+      try visitor.visitSingularEnumField(value: self.walMode, fieldNumber: 9)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3832,7 +3885,7 @@ nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProto
     if lhs._maxFreeze != rhs._maxFreeze {return false}
     if lhs._bandwidth != rhs._bandwidth {return false}
     if lhs._wal != rhs._wal {return false}
-    if lhs.keepsInterval != rhs.keepsInterval {return false}
+    if lhs.walMode != rhs.walMode {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

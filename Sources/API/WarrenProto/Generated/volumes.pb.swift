@@ -666,11 +666,76 @@ package nonisolated struct Warren_V1_StandbyGroup: @unchecked Sendable {
   /// Clears the value of `soundCopy`. Subsequent reads from it will return its default value.
   package mutating func clearSoundCopy() {_uniqueStorage()._soundCopy = nil}
 
+  package var server: Warren_V1_StandbyServer {
+    get {_storage._server ?? Warren_V1_StandbyServer()}
+    set {_uniqueStorage()._server = newValue}
+  }
+  /// Returns true if `server` has been explicitly set.
+  package var hasServer: Bool {_storage._server != nil}
+  /// Clears the value of `server`. Subsequent reads from it will return its default value.
+  package mutating func clearServer() {_uniqueStorage()._server = nil}
+
+  /// what the primary last told the leader
+  package var commits: Warren_V1_CommitState {
+    get {_storage._commits ?? Warren_V1_CommitState()}
+    set {_uniqueStorage()._commits = newValue}
+  }
+  /// Returns true if `commits` has been explicitly set.
+  package var hasCommits: Bool {_storage._commits != nil}
+  /// Clears the value of `commits`. Subsequent reads from it will return its default value.
+  package mutating func clearCommits() {_uniqueStorage()._commits = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The PostgreSQL server that the standby's node runs in recovery.
+package nonisolated struct Warren_V1_StandbyServer: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var serviceName: String = String()
+
+  package var slot: UInt32 = 0
+
+  /// its only mount of a volume is the data
+  package var spec: Warren_V1_TaskSpec {
+    get {_spec ?? Warren_V1_TaskSpec()}
+    set {_spec = newValue}
+  }
+  /// Returns true if `spec` has been explicitly set.
+  package var hasSpec: Bool {self._spec != nil}
+  /// Clears the value of `spec`. Subsequent reads from it will return its default value.
+  package mutating func clearSpec() {self._spec = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _spec: Warren_V1_TaskSpec? = nil
+}
+
+/// Whether the standby server has each commit that the primary acknowledges.
+package nonisolated struct Warren_V1_CommitState: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// of the standby group
+  package var generation: UInt64 = 0
+
+  /// a higher one replaces a lower one
+  package var counter: UInt64 = 0
+
+  package var inSync: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// Why the node with the data cannot serve it, although its daemon is heard.
@@ -977,7 +1042,7 @@ package nonisolated struct Warren_V1_StandbyStatus: @unchecked Sendable {
     set {_uniqueStorage()._sizeBytes = newValue}
   }
 
-  /// the most that the database would lose; absent if no log continues the copy
+  /// the most that the database would lose; absent without a standby server
   package var walLag: SwiftProtobuf.Google_Protobuf_Duration {
     get {_storage._walLag ?? SwiftProtobuf.Google_Protobuf_Duration()}
     set {_uniqueStorage()._walLag = newValue}
@@ -1003,6 +1068,24 @@ package nonisolated struct Warren_V1_StandbyStatus: @unchecked Sendable {
   package var manualReason: String {
     get {_storage._manualReason}
     set {_uniqueStorage()._manualReason = newValue}
+  }
+
+  /// a failover would lose no acknowledged commit
+  package var inSync: Bool {
+    get {_storage._inSync}
+    set {_uniqueStorage()._inSync = newValue}
+  }
+
+  /// why a standby server that streams is not in sync
+  package var asyncReason: String {
+    get {_storage._asyncReason}
+    set {_uniqueStorage()._asyncReason = newValue}
+  }
+
+  /// what a failover to the standby server would not keep
+  package var notKept: [String] {
+    get {_storage._notKept}
+    set {_uniqueStorage()._notKept = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2488,7 +2571,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StandbyGroup"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}members\0\u{1}policy\0\u{3}primary_node_id\0\u{3}standby_node_id\0\u{1}epoch\0\u{1}generation\0\u{3}sealed_key\0\u{3}promotion_id\0\u{3}last_failover\0\u{3}move_id\0\u{3}former_standby_node_id\0\u{3}former_members\0\u{3}awaits_writers\0\u{3}ready_generation\0\u{1}fault\0\u{3}ready_at_rest\0\u{3}round_trip\0\u{3}stopped_daemon\0\u{3}awaited_reboot\0\u{3}sound_copy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}members\0\u{1}policy\0\u{3}primary_node_id\0\u{3}standby_node_id\0\u{1}epoch\0\u{1}generation\0\u{3}sealed_key\0\u{3}promotion_id\0\u{3}last_failover\0\u{3}move_id\0\u{3}former_standby_node_id\0\u{3}former_members\0\u{3}awaits_writers\0\u{3}ready_generation\0\u{1}fault\0\u{3}ready_at_rest\0\u{3}round_trip\0\u{3}stopped_daemon\0\u{3}awaited_reboot\0\u{3}sound_copy\0\u{1}server\0\u{1}commits\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2513,6 +2596,8 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
     var _stoppedDaemon: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _awaitedReboot: Bool = false
     var _soundCopy: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _server: Warren_V1_StandbyServer? = nil
+    var _commits: Warren_V1_CommitState? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2545,6 +2630,8 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
       _stoppedDaemon = source._stoppedDaemon
       _awaitedReboot = source._awaitedReboot
       _soundCopy = source._soundCopy
+      _server = source._server
+      _commits = source._commits
     }
   }
 
@@ -2585,6 +2672,8 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._stoppedDaemon) }()
         case 21: try { try decoder.decodeSingularBoolField(value: &_storage._awaitedReboot) }()
         case 22: try { try decoder.decodeSingularMessageField(value: &_storage._soundCopy) }()
+        case 23: try { try decoder.decodeSingularMessageField(value: &_storage._server) }()
+        case 24: try { try decoder.decodeSingularMessageField(value: &_storage._commits) }()
         default: break
         }
       }
@@ -2663,6 +2752,12 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
       try { if let v = _storage._soundCopy {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
       } }()
+      try { if let v = _storage._server {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 23)
+      } }()
+      try { if let v = _storage._commits {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2694,10 +2789,96 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
         if _storage._stoppedDaemon != rhs_storage._stoppedDaemon {return false}
         if _storage._awaitedReboot != rhs_storage._awaitedReboot {return false}
         if _storage._soundCopy != rhs_storage._soundCopy {return false}
+        if _storage._server != rhs_storage._server {return false}
+        if _storage._commits != rhs_storage._commits {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StandbyServer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StandbyServer"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_name\0\u{1}slot\0\u{1}spec\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.serviceName) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.slot) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.serviceName.isEmpty {
+      try visitor.visitSingularStringField(value: self.serviceName, fieldNumber: 1)
+    }
+    if self.slot != 0 {
+      try visitor.visitSingularUInt32Field(value: self.slot, fieldNumber: 2)
+    }
+    try { if let v = self._spec {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StandbyServer, rhs: Warren_V1_StandbyServer) -> Bool {
+    if lhs.serviceName != rhs.serviceName {return false}
+    if lhs.slot != rhs.slot {return false}
+    if lhs._spec != rhs._spec {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_CommitState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CommitState"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}generation\0\u{1}counter\0\u{3}in_sync\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.counter) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.inSync) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.generation != 0 {
+      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 1)
+    }
+    if self.counter != 0 {
+      try visitor.visitSingularUInt64Field(value: self.counter, fieldNumber: 2)
+    }
+    if self.inSync != false {
+      try visitor.visitSingularBoolField(value: self.inSync, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_CommitState, rhs: Warren_V1_CommitState) -> Bool {
+    if lhs.generation != rhs.generation {return false}
+    if lhs.counter != rhs.counter {return false}
+    if lhs.inSync != rhs.inSync {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2964,7 +3145,7 @@ nonisolated extension Warren_V1_SupersededData: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StandbyStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}state\0\u{1}age\0\u{1}reason\0\u{1}policy\0\u{1}volumes\0\u{3}failover_obstacle\0\u{3}auto_ready\0\u{3}last_failover\0\u{1}verification\0\u{3}size_bytes\0\u{3}wal_lag\0\u{3}wal_problem\0\u{1}fenced\0\u{3}manual_reason\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}state\0\u{1}age\0\u{1}reason\0\u{1}policy\0\u{1}volumes\0\u{3}failover_obstacle\0\u{3}auto_ready\0\u{3}last_failover\0\u{1}verification\0\u{3}size_bytes\0\u{3}wal_lag\0\u{3}wal_problem\0\u{1}fenced\0\u{3}manual_reason\0\u{3}in_sync\0\u{3}async_reason\0\u{3}not_kept\0")
 
   fileprivate class _StorageClass {
     var _nodeID: String = String()
@@ -2982,6 +3163,9 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
     var _walProblem: String = String()
     var _fenced: Bool = false
     var _manualReason: String = String()
+    var _inSync: Bool = false
+    var _asyncReason: String = String()
+    var _notKept: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3007,6 +3191,9 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
       _walProblem = source._walProblem
       _fenced = source._fenced
       _manualReason = source._manualReason
+      _inSync = source._inSync
+      _asyncReason = source._asyncReason
+      _notKept = source._notKept
     }
   }
 
@@ -3040,6 +3227,9 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._walProblem) }()
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._fenced) }()
         case 15: try { try decoder.decodeSingularStringField(value: &_storage._manualReason) }()
+        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._inSync) }()
+        case 17: try { try decoder.decodeSingularStringField(value: &_storage._asyncReason) }()
+        case 18: try { try decoder.decodeRepeatedStringField(value: &_storage._notKept) }()
         default: break
         }
       }
@@ -3097,6 +3287,15 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
       if !_storage._manualReason.isEmpty {
         try visitor.visitSingularStringField(value: _storage._manualReason, fieldNumber: 15)
       }
+      if _storage._inSync != false {
+        try visitor.visitSingularBoolField(value: _storage._inSync, fieldNumber: 16)
+      }
+      if !_storage._asyncReason.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._asyncReason, fieldNumber: 17)
+      }
+      if !_storage._notKept.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._notKept, fieldNumber: 18)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3121,6 +3320,9 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
         if _storage._walProblem != rhs_storage._walProblem {return false}
         if _storage._fenced != rhs_storage._fenced {return false}
         if _storage._manualReason != rhs_storage._manualReason {return false}
+        if _storage._inSync != rhs_storage._inSync {return false}
+        if _storage._asyncReason != rhs_storage._asyncReason {return false}
+        if _storage._notKept != rhs_storage._notKept {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -311,12 +311,23 @@ package nonisolated struct Warren_V1_LeaseRequest: Sendable {
   /// Clears the value of `stoppingDaemon`. Subsequent reads from it will return its default value.
   package mutating func clearStoppingDaemon() {self._stoppingDaemon = nil}
 
+  /// only to the leader, with group_id: asks to store this
+  package var commits: Warren_V1_CommitState {
+    get {_commits ?? Warren_V1_CommitState()}
+    set {_commits = newValue}
+  }
+  /// Returns true if `commits` has been explicitly set.
+  package var hasCommits: Bool {self._commits != nil}
+  /// Clears the value of `commits`. Subsequent reads from it will return its default value.
+  package mutating func clearCommits() {self._commits = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _startedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
   fileprivate var _stoppingDaemon: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _commits: Warren_V1_CommitState? = nil
 }
 
 package nonisolated struct Warren_V1_LeaseAnswer: Sendable {
@@ -1494,7 +1505,7 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .pullSpare(newValue)}
   }
 
-  /// of this standby group; answered with replica_status
+  /// of this standby group, only to 0.8.0; answered with replica_status
   package var replayWal: String {
     get {
       if case .replayWal(let v)? = _storage._request {return v}
@@ -1578,7 +1589,7 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     case pruneDownloads(Bool)
     /// NAME@DIGEST; answered with has_spare
     case pullSpare(String)
-    /// of this standby group; answered with replica_status
+    /// of this standby group, only to 0.8.0; answered with replica_status
     case replayWal(String)
 
   }
@@ -1957,72 +1968,100 @@ package nonisolated struct Warren_V1_ReplicaPromotion: Sendable {
 }
 
 /// A whole copy of a group's data on the standby's node.
-package nonisolated struct Warren_V1_Replica: Sendable {
+package nonisolated struct Warren_V1_Replica: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var epoch: UInt64 = 0
+  package var epoch: UInt64 {
+    get {_storage._epoch}
+    set {_uniqueStorage()._epoch = newValue}
+  }
 
-  package var generation: UInt64 = 0
+  package var generation: UInt64 {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
 
-  package var fenced: Bool = false
+  package var fenced: Bool {
+    get {_storage._fenced}
+    set {_uniqueStorage()._fenced = newValue}
+  }
 
-  package var dataIds: [String] = []
+  package var dataIds: [String] {
+    get {_storage._dataIds}
+    set {_uniqueStorage()._dataIds = newValue}
+  }
 
-  package var fileDataIds: [String] = []
+  package var fileDataIds: [String] {
+    get {_storage._fileDataIds}
+    set {_uniqueStorage()._fileDataIds = newValue}
+  }
 
-  package var sizeBytes: Int64 = 0
+  package var sizeBytes: Int64 {
+    get {_storage._sizeBytes}
+    set {_uniqueStorage()._sizeBytes = newValue}
+  }
 
   package var confirmedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_confirmedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_confirmedAt = newValue}
+    get {_storage._confirmedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._confirmedAt = newValue}
   }
   /// Returns true if `confirmedAt` has been explicitly set.
-  package var hasConfirmedAt: Bool {self._confirmedAt != nil}
+  package var hasConfirmedAt: Bool {_storage._confirmedAt != nil}
   /// Clears the value of `confirmedAt`. Subsequent reads from it will return its default value.
-  package mutating func clearConfirmedAt() {self._confirmedAt = nil}
+  package mutating func clearConfirmedAt() {_uniqueStorage()._confirmedAt = nil}
 
   package var age: SwiftProtobuf.Google_Protobuf_Duration {
-    get {_age ?? SwiftProtobuf.Google_Protobuf_Duration()}
-    set {_age = newValue}
+    get {_storage._age ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._age = newValue}
   }
   /// Returns true if `age` has been explicitly set.
-  package var hasAge: Bool {self._age != nil}
+  package var hasAge: Bool {_storage._age != nil}
   /// Clears the value of `age`. Subsequent reads from it will return its default value.
-  package mutating func clearAge() {self._age = nil}
+  package mutating func clearAge() {_uniqueStorage()._age = nil}
 
   /// the node has booted since confirmed_at
-  package var ageEstimated: Bool = false
+  package var ageEstimated: Bool {
+    get {_storage._ageEstimated}
+    set {_uniqueStorage()._ageEstimated = newValue}
+  }
 
-  /// of the streamed log that continues the copy, if one does
+  /// set if the database's log has streamed into the copy
   package var walAge: SwiftProtobuf.Google_Protobuf_Duration {
-    get {_walAge ?? SwiftProtobuf.Google_Protobuf_Duration()}
-    set {_walAge = newValue}
+    get {_storage._walAge ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._walAge = newValue}
   }
   /// Returns true if `walAge` has been explicitly set.
-  package var hasWalAge: Bool {self._walAge != nil}
+  package var hasWalAge: Bool {_storage._walAge != nil}
   /// Clears the value of `walAge`. Subsequent reads from it will return its default value.
-  package mutating func clearWalAge() {self._walAge = nil}
+  package mutating func clearWalAge() {_uniqueStorage()._walAge = nil}
 
   /// of the earlier copy that is kept because a writer fails
   package var soundAt: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_soundAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_soundAt = newValue}
+    get {_storage._soundAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._soundAt = newValue}
   }
   /// Returns true if `soundAt` has been explicitly set.
-  package var hasSoundAt: Bool {self._soundAt != nil}
+  package var hasSoundAt: Bool {_storage._soundAt != nil}
   /// Clears the value of `soundAt`. Subsequent reads from it will return its default value.
-  package mutating func clearSoundAt() {self._soundAt = nil}
+  package mutating func clearSoundAt() {_uniqueStorage()._soundAt = nil}
+
+  /// what the primary last told the standby's node
+  package var commits: Warren_V1_CommitState {
+    get {_storage._commits ?? Warren_V1_CommitState()}
+    set {_uniqueStorage()._commits = newValue}
+  }
+  /// Returns true if `commits` has been explicitly set.
+  package var hasCommits: Bool {_storage._commits != nil}
+  /// Clears the value of `commits`. Subsequent reads from it will return its default value.
+  package mutating func clearCommits() {_uniqueStorage()._commits = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _confirmedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
-  fileprivate var _age: SwiftProtobuf.Google_Protobuf_Duration? = nil
-  fileprivate var _walAge: SwiftProtobuf.Google_Protobuf_Duration? = nil
-  fileprivate var _soundAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_ReplicaStatus: @unchecked Sendable {
@@ -2110,6 +2149,18 @@ package nonisolated struct Warren_V1_ReplicaStatus: @unchecked Sendable {
   package var hasRoundTrip: Bool {_storage._roundTrip != nil}
   /// Clears the value of `roundTrip`. Subsequent reads from it will return its default value.
   package mutating func clearRoundTrip() {_uniqueStorage()._roundTrip = nil}
+
+  /// from the primary
+  package var asyncReason: String {
+    get {_storage._asyncReason}
+    set {_uniqueStorage()._asyncReason = newValue}
+  }
+
+  /// from the primary
+  package var notKept: [String] {
+    get {_storage._notKept}
+    set {_uniqueStorage()._notKept = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3062,7 +3113,7 @@ nonisolated extension Warren_V1_LeaseRequests: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LeaseRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}task_id\0\u{3}data_id\0\u{3}started_at\0\u{3}returned_generation\0\u{3}shutting_down\0\u{3}stopping_daemon\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}task_id\0\u{3}data_id\0\u{3}started_at\0\u{3}returned_generation\0\u{3}shutting_down\0\u{3}stopping_daemon\0\u{1}commits\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3078,6 +3129,7 @@ nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtob
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.returnedGeneration) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.shuttingDown) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._stoppingDaemon) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._commits) }()
       default: break
       }
     }
@@ -3112,6 +3164,9 @@ nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._stoppingDaemon {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     } }()
+    try { if let v = self._commits {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3124,6 +3179,7 @@ nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtob
     if lhs.returnedGeneration != rhs.returnedGeneration {return false}
     if lhs.shuttingDown != rhs.shuttingDown {return false}
     if lhs._stoppingDaemon != rhs._stoppingDaemon {return false}
+    if lhs._commits != rhs._commits {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6004,83 +6060,146 @@ nonisolated extension Warren_V1_ReplicaPromotion: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Replica"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}generation\0\u{1}fenced\0\u{3}data_ids\0\u{3}file_data_ids\0\u{3}size_bytes\0\u{3}confirmed_at\0\u{1}age\0\u{3}age_estimated\0\u{3}wal_age\0\u{3}sound_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}generation\0\u{1}fenced\0\u{3}data_ids\0\u{3}file_data_ids\0\u{3}size_bytes\0\u{3}confirmed_at\0\u{1}age\0\u{3}age_estimated\0\u{3}wal_age\0\u{3}sound_at\0\u{1}commits\0")
+
+  fileprivate class _StorageClass {
+    var _epoch: UInt64 = 0
+    var _generation: UInt64 = 0
+    var _fenced: Bool = false
+    var _dataIds: [String] = []
+    var _fileDataIds: [String] = []
+    var _sizeBytes: Int64 = 0
+    var _confirmedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _age: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _ageEstimated: Bool = false
+    var _walAge: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _soundAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _commits: Warren_V1_CommitState? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _epoch = source._epoch
+      _generation = source._generation
+      _fenced = source._fenced
+      _dataIds = source._dataIds
+      _fileDataIds = source._fileDataIds
+      _sizeBytes = source._sizeBytes
+      _confirmedAt = source._confirmedAt
+      _age = source._age
+      _ageEstimated = source._ageEstimated
+      _walAge = source._walAge
+      _soundAt = source._soundAt
+      _commits = source._commits
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.fenced) }()
-      case 4: try { try decoder.decodeRepeatedStringField(value: &self.dataIds) }()
-      case 5: try { try decoder.decodeRepeatedStringField(value: &self.fileDataIds) }()
-      case 6: try { try decoder.decodeSingularInt64Field(value: &self.sizeBytes) }()
-      case 7: try { try decoder.decodeSingularMessageField(value: &self._confirmedAt) }()
-      case 8: try { try decoder.decodeSingularMessageField(value: &self._age) }()
-      case 9: try { try decoder.decodeSingularBoolField(value: &self.ageEstimated) }()
-      case 10: try { try decoder.decodeSingularMessageField(value: &self._walAge) }()
-      case 11: try { try decoder.decodeSingularMessageField(value: &self._soundAt) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._epoch) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._generation) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._fenced) }()
+        case 4: try { try decoder.decodeRepeatedStringField(value: &_storage._dataIds) }()
+        case 5: try { try decoder.decodeRepeatedStringField(value: &_storage._fileDataIds) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._sizeBytes) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._confirmedAt) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._age) }()
+        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._ageEstimated) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._walAge) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._soundAt) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._commits) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.epoch != 0 {
-      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._epoch != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._epoch, fieldNumber: 1)
+      }
+      if _storage._generation != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._generation, fieldNumber: 2)
+      }
+      if _storage._fenced != false {
+        try visitor.visitSingularBoolField(value: _storage._fenced, fieldNumber: 3)
+      }
+      if !_storage._dataIds.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._dataIds, fieldNumber: 4)
+      }
+      if !_storage._fileDataIds.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._fileDataIds, fieldNumber: 5)
+      }
+      if _storage._sizeBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._sizeBytes, fieldNumber: 6)
+      }
+      try { if let v = _storage._confirmedAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._age {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      if _storage._ageEstimated != false {
+        try visitor.visitSingularBoolField(value: _storage._ageEstimated, fieldNumber: 9)
+      }
+      try { if let v = _storage._walAge {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      try { if let v = _storage._soundAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
+      try { if let v = _storage._commits {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
     }
-    if self.generation != 0 {
-      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 2)
-    }
-    if self.fenced != false {
-      try visitor.visitSingularBoolField(value: self.fenced, fieldNumber: 3)
-    }
-    if !self.dataIds.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.dataIds, fieldNumber: 4)
-    }
-    if !self.fileDataIds.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.fileDataIds, fieldNumber: 5)
-    }
-    if self.sizeBytes != 0 {
-      try visitor.visitSingularInt64Field(value: self.sizeBytes, fieldNumber: 6)
-    }
-    try { if let v = self._confirmedAt {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    } }()
-    try { if let v = self._age {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-    } }()
-    if self.ageEstimated != false {
-      try visitor.visitSingularBoolField(value: self.ageEstimated, fieldNumber: 9)
-    }
-    try { if let v = self._walAge {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-    } }()
-    try { if let v = self._soundAt {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_Replica, rhs: Warren_V1_Replica) -> Bool {
-    if lhs.epoch != rhs.epoch {return false}
-    if lhs.generation != rhs.generation {return false}
-    if lhs.fenced != rhs.fenced {return false}
-    if lhs.dataIds != rhs.dataIds {return false}
-    if lhs.fileDataIds != rhs.fileDataIds {return false}
-    if lhs.sizeBytes != rhs.sizeBytes {return false}
-    if lhs._confirmedAt != rhs._confirmedAt {return false}
-    if lhs._age != rhs._age {return false}
-    if lhs.ageEstimated != rhs.ageEstimated {return false}
-    if lhs._walAge != rhs._walAge {return false}
-    if lhs._soundAt != rhs._soundAt {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._epoch != rhs_storage._epoch {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._fenced != rhs_storage._fenced {return false}
+        if _storage._dataIds != rhs_storage._dataIds {return false}
+        if _storage._fileDataIds != rhs_storage._fileDataIds {return false}
+        if _storage._sizeBytes != rhs_storage._sizeBytes {return false}
+        if _storage._confirmedAt != rhs_storage._confirmedAt {return false}
+        if _storage._age != rhs_storage._age {return false}
+        if _storage._ageEstimated != rhs_storage._ageEstimated {return false}
+        if _storage._walAge != rhs_storage._walAge {return false}
+        if _storage._soundAt != rhs_storage._soundAt {return false}
+        if _storage._commits != rhs_storage._commits {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6088,7 +6207,7 @@ nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReplicaStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}replica\0\u{1}problem\0\u{1}progress\0\u{3}frozen_for\0\u{1}verification\0\u{3}unwritable_data_ids\0\u{3}out_of_room\0\u{3}wal_problem\0\u{3}wal_detail\0\u{3}round_trip\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}replica\0\u{1}problem\0\u{1}progress\0\u{3}frozen_for\0\u{1}verification\0\u{3}unwritable_data_ids\0\u{3}out_of_room\0\u{3}wal_problem\0\u{3}wal_detail\0\u{3}round_trip\0\u{3}async_reason\0\u{3}not_kept\0")
 
   fileprivate class _StorageClass {
     var _groupID: String = String()
@@ -6102,6 +6221,8 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
     var _walProblem: String = String()
     var _walDetail: String = String()
     var _roundTrip: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _asyncReason: String = String()
+    var _notKept: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6123,6 +6244,8 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
       _walProblem = source._walProblem
       _walDetail = source._walDetail
       _roundTrip = source._roundTrip
+      _asyncReason = source._asyncReason
+      _notKept = source._notKept
     }
   }
 
@@ -6152,6 +6275,8 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
         case 9: try { try decoder.decodeSingularStringField(value: &_storage._walProblem) }()
         case 10: try { try decoder.decodeSingularStringField(value: &_storage._walDetail) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._roundTrip) }()
+        case 12: try { try decoder.decodeSingularStringField(value: &_storage._asyncReason) }()
+        case 13: try { try decoder.decodeRepeatedStringField(value: &_storage._notKept) }()
         default: break
         }
       }
@@ -6197,6 +6322,12 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
       try { if let v = _storage._roundTrip {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
       } }()
+      if !_storage._asyncReason.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._asyncReason, fieldNumber: 12)
+      }
+      if !_storage._notKept.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._notKept, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6217,6 +6348,8 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
         if _storage._walProblem != rhs_storage._walProblem {return false}
         if _storage._walDetail != rhs_storage._walDetail {return false}
         if _storage._roundTrip != rhs_storage._roundTrip {return false}
+        if _storage._asyncReason != rhs_storage._asyncReason {return false}
+        if _storage._notKept != rhs_storage._notKept {return false}
         return true
       }
       if !storagesAreEqual {return false}

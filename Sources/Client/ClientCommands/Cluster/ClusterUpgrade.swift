@@ -75,6 +75,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
       for node in left where node.hasUnfinishedUpgrade {
         Terminal.warn("\(node.id) went down during its upgrade; unless it is off, the package may be the cause")
       }
+      if outdated.contains(where: { $0.description.featureLevel < .release09 }) { try await nameStreams(client) }
       try confirmation.require("Upgrade \(counted(pending.count, "node"))?")
       let backup = try await backUp(cluster, before: packages.version, client)
       var current = start
@@ -89,6 +90,15 @@ struct ClusterUpgrade: AsyncParsableCommand {
       try Self.requireNone(left, version: packages.version)
       Terminal.line("✓ Every node runs Warren \(packages.version)")
     }
+  }
+
+  private func nameStreams(_ client: WarrenClient) async throws {
+    let volumes = try await client.allVolumes(paths: true, options.callOptions).volumes.filter(
+      \.standbyStatus.policy.wal)
+    if volumes.isEmpty { return }
+    Terminal.warn(
+      "the log of \(volumes.map(\.name).abridgedList) stops streaming until both of its nodes are upgraded, and for "
+        + "good if PostgreSQL is older than 13 or shares its standby with other data; copies are sent instead")
   }
 
   private static func requireNone(_ left: [ClusterNode], version: String) throws {

@@ -41,14 +41,15 @@ enum LossText {
 
   private static func describe(_ effect: Warren_V1_LossEffect) -> String {
     let target = effect.nodeIds.isEmpty ? "elsewhere" : "on \(effect.nodeIds.abridged(to: 3))"
-    let stake = DurationText.format(Duration(wire: effect.writesAtStake))
+    let time = DurationText.format(Duration(wire: effect.writesAtStake))
+    let stake = effect.hasWritesAtStake ? "about \(time) of writes are" : "no write is"
     let verdict =
       switch effect.outcome {
       case .serves: effect.kind == "job" ? "keeps its schedule" : "keeps serving"
       case .stays: "stays and keeps running"
       case .moves:
         effect.kind == "address" ? "moves to \(effect.nodeIds.joined(separator: " or "))" : "starts \(target)"
-      case .failsOver: "fails over and starts \(target); about \(stake) of writes are at stake"
+      case .failsOver: "fails over and starts \(target); \(stake) at stake"
       case .startsEmpty: "starts without its data \(target)"
       case .stops: "stops (\(effect.cause))"
       }

@@ -18,6 +18,10 @@ struct StandbyOptions: ParsableArguments {
     }
   }
 
+  enum Commits: String, ExpressibleByArgument, CaseIterable {
+    case sync, async
+  }
+
   @Flag(help: ArgumentHelp("Keep a copy on another node; \(StandbyPolicy.lossWarning).")) var standby = false
   @Option(
     help: ArgumentHelp("The node for the copy (default, or '': one where its services may run).", valueName: "node"))
@@ -30,8 +34,10 @@ struct StandbyOptions: ParsableArguments {
         + "Unless it is manual, \(StandbyPolicy.leaseCost).",
       valueName: "mode"))
   var failover: Failover?
-  @Flag(inversion: .prefixedNo, help: "Stream PostgreSQL's log between copies, so that a failover loses a moment.")
+  @Flag(inversion: .prefixedNo, help: "Give PostgreSQL a standby server, or copies (default: a server where possible).")
   var wal: Bool?
+  @Option(help: ArgumentHelp("Whether commits wait for that server (default: within 5 ms).", valueName: "mode"))
+  var commits: Commits?
   @Option(durationHelp: "With auto, an older standby never takes over by itself (default: 15m).")
   var maxLoss: Duration?
   @Option(durationHelp: "How long a copy may freeze the writers (default: 5s).")
@@ -46,12 +52,13 @@ struct StandbyOptions: ParsableArguments {
 
   /// Whether a standby is requested. Any standby setting implies `--standby`.
   var isWanted: Bool {
-    standby || standbyNode != nil || failover != nil || bandwidth != nil || wal != nil
+    standby || standbyNode != nil || failover != nil || bandwidth != nil || wal != nil || commits != nil
       || [every, maxLoss, maxFreeze].contains { $0 != nil }
   }
 
   func validate() throws {
     if noStandby, isWanted { throw ValidationError("--no-standby cannot be combined with --standby or its settings") }
+    if wal == false, commits != nil { throw ValidationError("--commits cannot be combined with --no-wal") }
     if force, !noStandby { throw ValidationError("--force needs --no-standby") }
   }
 
@@ -66,7 +73,8 @@ struct StandbyOptions: ParsableArguments {
       if let maxLoss { $0.maxLoss = maxLoss.wire }
       if let maxFreeze { $0.maxFreeze = maxFreeze.wire }
       if let bandwidth { $0.bandwidth = bandwidth }
-      if let wal { $0.wal = wal }
+      if let wal = commits == nil ? wal : true { $0.wal = wal }
+      if $0.wal, commits != .async { $0.walMode = commits == .sync ? .sync : .required }
     }
   }
 }

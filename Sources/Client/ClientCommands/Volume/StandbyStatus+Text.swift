@@ -6,17 +6,17 @@ import WarrenProto
 
 extension Warren_V1_StandbyStatus {
   /// A table cell with the standby copy's node and age, such as `n2:12s`. If it has no age, its state is shown instead.
-  /// The lag of a streamed log follows, as in `n2:40s,wal:1s`, unless the age already counts from the log.
+  /// A standby server is `n2:sync`, or else `n2:1s,wal`.
   var cell: String {
+    if inSync { return "\(nodeID):sync" }
     let ageText = hasAge ? DurationText.format(Duration(wire: age)) : state
     let cell = [nodeID, ageText].filter { !$0.isEmpty }.joined(separator: ":")
-    guard hasWalLag else { return cell }
-    return walLag == age ? "\(cell),wal" : "\(cell),wal:\(DurationText.format(Duration(wire: walLag)))"
+    return hasWalLag ? "\(cell),wal" : cell
   }
 
   /// A table cell that says how long ago the standby copy was last verified, or else `differed` or `never`.
   var verifiedCell: String {
-    if state.isEmpty { return "" }
+    if state.isEmpty || hasWalLag { return "" }
     if verification.differenceCount > 0 { return "differed" }
     return verification.hasVerifiedAt ? TimeText.age(of: verification.verifiedAt) : "never"
   }
@@ -60,19 +60,16 @@ extension Warren_V1_StandbyStatus {
       default: "by itself if that loses nothing, otherwise by command"
       }
     let limit = policy.bandwidth > 0 ? ", at up to \(ByteCount.text(policy.bandwidth))/s" : ""
-    let streams = policy.wal && state == "ok" && hasWalLag && walProblem.isEmpty
-    let isRare = streams && walLag == age && !policy.keepsInterval
-    let interval = isRare ? StandbyPolicy.intervalWithWAL : Duration(wire: policy.interval)
-    var lines = [
-      ("Standby", "\(place), copied every \(DurationText.format(interval))\(limit)"),
+    let interval = DurationText.format(Duration(wire: policy.interval))
+    let kind = hasWalLag ? "a PostgreSQL server" : "copied every \(interval)\(limit)"
+    let loss = inSync ? "no commit is lost" : hasWalLag ? StandbyPolicy.walLossWarning : StandbyPolicy.lossWarning
+    let lines = [
+      ("Standby", nodeID.isEmpty ? place : "\(place), \(kind)"),
       ("Standby age", hasAge ? DurationText.format(Duration(wire: age)) : "no copy yet"),
-      ("Verified", verifiedText), ("Room", roomText),
-      ("Failover", "\(mode); \(streams ? StandbyPolicy.walLossWarning : StandbyPolicy.lossWarning)"),
-    ]
-    if policy.wal {
-      let lag = DurationText.format(Duration(wire: walLag))
-      lines.insert(("Database log", streams ? "streams, at most \(lag) behind" : "does not stream"), at: 2)
-    }
+      ("Commits", inSync ? "in sync" : asyncReason.isEmpty ? "" : "asynchronous, because \(asyncReason)"),
+      ("Verified", hasWalLag ? "" : verifiedText), ("Room", roomText), ("Failover", "\(mode); \(loss)"),
+      ("Not kept", notKept.joined(separator: "; ")),
+    ].filter { !$0.1.isEmpty }
     return lines + (volumes.count > 1 ? [("Copied together", volumes.joined(separator: ", "))] : [])
   }
 }

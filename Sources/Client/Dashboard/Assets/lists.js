@@ -31,11 +31,12 @@ export function volumeStatus(volume) {
 export function standby(status) {
   if (!status) return '–';
   const tone = { ok: status.failoverObstacle ? 'warn' : 'good', pending: 'busy', promoting: 'busy' }[status.state];
-  const parts = [status.nodeId, status.age && `${span(parseFloat(status.age))} old`];
-  if (status.walLag) parts.push(`log ${parseFloat(parseFloat(status.walLag).toFixed(1))} s behind`);
+  const parts = [status.nodeId, status.inSync ? 'in sync' : status.age && `${span(parseFloat(status.age))} old`];
+  if (status.walLag && !status.inSync) parts.push(`log ${parseFloat(parseFloat(status.walLag).toFixed(1))} s behind`);
   if (!status.age || !['ok', 'old'].includes(status.state)) parts.push(status.state);
-  const reason = status.reason ?? status.failoverObstacle ?? status.walProblem;
-  return h('div', { title: 'After a failover, writes since the last copy are lost.' },
+  const reason = status.reason ?? status.failoverObstacle ?? status.walProblem ?? status.asyncReason;
+  const title = status.inSync ? 'A failover loses no commit.' : 'After a failover, writes since the last copy are lost.';
+  return h('div', { title },
     badge([tone ?? 'warn', parts.filter(Boolean).join(', ')]), reason && h('div', null, h('small', null, reason)));
 }
 

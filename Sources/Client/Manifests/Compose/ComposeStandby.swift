@@ -26,8 +26,8 @@ enum ComposeStandby {
       case "node": policy.node = try field.value.text().isEmpty ? nil : NodeID(field.value.text())
       case "every":
         policy.interval = try field.value.text(DurationText.parse)
-        policy.keepsInterval = true
-      case "wal": policy.streamsWAL = try field.value.flag()
+        policy.preferCopies()
+      case "wal": policy.wal = try wal(field.value)
       case "failover":
         policy.failover = try field.value.choice([("manual", .manual), ("lossless", .lossless), ("auto", .auto)])
       case "max_loss": policy.maxLoss = try field.value.text(DurationText.parse)
@@ -35,13 +35,18 @@ enum ComposeStandby {
       case "bandwidth":
         let bytes = try field.value.text(ByteSize.parse)
         policy.bandwidth = bytes == 0 ? nil : bytes
+        if bytes > 0 { policy.preferCopies() }
       default:
         throw DocumentError.unknown(field, ["node", "every", "failover", "wal", "max_loss", "max_freeze", "bandwidth"])
       }
     }
-    if !policy.streamsWAL { policy.keepsInterval = false }
     do { try policy.validate() } catch { throw value.error(error.message) }
     return policy
+  }
+
+  private static func wal(_ value: DocumentValue) throws -> StandbyPolicy.WAL {
+    if let isOn = try? value.flag() { return isOn ? .required : .off }
+    return try value.choice([("true", .required), ("false", .off), ("sync", .sync), ("async", .async)])
   }
 }
 
@@ -56,7 +61,7 @@ extension ComposeService {
     guard let value = try own ?? resources.defaultStandby() else { return }
     spec.defaultStandby = try ComposeStandby.policy(value)
     // The spec does not say where its default was written, so only the reader can see these two mistakes.
-    if own == nil, spec.defaultStandby?.streamsWAL == true {
+    if own == nil, spec.defaultStandby?.wal.isRequired == true {
       throw value.error("'wal' is only for PostgreSQL; set it on the database's service or volume, not for the file")
     }
     if own != nil, spec.defaultStandby != nil, spec.isDisposable {

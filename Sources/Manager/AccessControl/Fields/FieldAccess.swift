@@ -270,9 +270,9 @@ enum FieldAccess {
     StackSummary: name commit follow hold -source -update_id resume
     StackUpdate: source stage services no_rehearsal caller changes backup_destination backup_time previous_deploy fault
       ~last_lines serving start_time no_copy had_outage
-    StandbyPolicy: node_id interval failover max_loss max_freeze bandwidth wal keeps_interval
+    StandbyPolicy: node_id interval failover max_loss max_freeze bandwidth wal wal_mode
     StandbyStatus: node_id state age reason policy volumes failover_obstacle auto_ready last_failover verification
-      size_bytes wal_lag wal_problem fenced manual_reason
+      size_bytes wal_lag wal_problem fenced manual_reason in_sync async_reason not_kept
     StandbyVerification: verified_at ~differences difference_count
     StartRestoreRequest: restore dry_run request_id
     StartRestoreResponse: operation findings choices

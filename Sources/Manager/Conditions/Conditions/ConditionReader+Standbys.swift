@@ -24,27 +24,16 @@ extension ConditionReader {
     return answers
   }
 
-  /// The age of each volume's standby, by name; nil for a volume without a copy. Empty on a follower.
-  package func standbyAges(in view: StoreView, now: Timestamp) -> [String: Duration?] {
-    ages(in: view, now: now, of: { _ in true }, \.age)
-  }
-
-  /// Like `standbyAges`, for the streamed logs of the volumes whose standbys ask for one.
-  package func walLags(in view: StoreView, now: Timestamp) -> [String: Duration?] {
-    ages(in: view, now: now, of: \.streamsWAL, \.walAge)
-  }
-
-  private func ages(
-    in view: StoreView, now: Timestamp, of isIncluded: (StandbyPolicy) -> Bool, _ age: (Replica) -> Duration?
-  ) -> [String: Duration?] {
-    var ages: [String: Duration?] = [:]
+  /// The standby of each volume, by name. Empty on a follower.
+  package func standbyFigures(in view: StoreView, now: Timestamp) -> [String: StandbyFigures] {
+    var figures: [String: StandbyFigures] = [:]
     let reports = replicas.reports(of: view.standbyGroups, now: now)
-    for status in StandbyStatus.all(in: view, reports: reports, now: now)
-    where status.report != nil && isIncluded(status.group.policy) {
+    for status in StandbyStatus.all(in: view, reports: reports, now: now) where status.report != nil {
+      let streams = status.group.policy.wal.isRequired || status.replica?.walAge != nil || status.walProblem != nil
       for volume in view.volumes(of: status.group) {
-        ages.updateValue(status.replica.flatMap(age), forKey: volume.name)
+        figures[volume.name] = StandbyFigures(replica: status.replica, isInSync: streams ? status.isInSync : nil)
       }
     }
-    return ages
+    return figures
   }
 }

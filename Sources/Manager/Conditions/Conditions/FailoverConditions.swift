@@ -63,14 +63,6 @@ enum FailoverConditions {
         + "later writes are lost" + (records.contains(where: \.isPath) ? "; its path is now a volume" : ""),
       nextStep: "to recover them when that node is back, \(recovery); "
         + "then: warren volume delete \(records.map(\.name).joined(separator: " "))")
-    // A failover has findings of this kind only about a log that it could not replay.
-    let attempts = inputs.view.operations.filter {
-      $0.isPromotion && $0.volumes.contains(event.volume) && $0.meta.createdAt > event.dataTime
-    }
-    if let failure = attempts.flatMap(\.findings).first(where: { $0.kind == .standby }) {
-      condition.summary += ", because the database's log could not be replayed"
-      condition.detail = failure.text
-    }
     condition.stacks = stacks(of: names.compactMap(inputs.view.volume(named:)))
     return condition
   }

@@ -17,7 +17,7 @@ enum StandbyConditions {
         guard inputs.view.hasPrimary(status.group) else { return [] }
         let records = status.placement.records
         guard let name = (records.first { $0.standby != nil } ?? records.first)?.name else { return [] }
-        let rules = [copy, soundCopy, stream, freeze, failover, verification, recovery]
+        let rules = [copy, soundCopy, stream, commits, freeze, failover, verification, recovery]
         return rules.compactMap { $0(status, name, inputs) }.map { found in
           var condition = found
           let nodes = [status.group.primary, status.group.standbyNode].compactMap(\.self)
@@ -101,8 +101,17 @@ enum StandbyConditions {
     return condition
   }
 
+  private static func commits(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
+    guard status.group.waitsForStandby || status.group.policy.wal == .sync, let reason = status.asyncReason
+    else { return nil }
+    return Condition(
+      "standby-out-of-sync", .warning, ConditionSubject("volume", name), since: inputs.now,
+      summary: "a failover of volume \(name) could lose commits, because they do not wait for its standby: \(reason)",
+      nextStep: "warren volume inspect \(name)")
+  }
+
   private static func freeze(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
-    guard let report = status.report, report.problem.isEmpty,
+    guard let report = status.report, report.problem.isEmpty, status.replica?.walAge == nil,
       let freeze = LongFreeze(report.frozenFor, limit: status.group.policy.maxFreeze)
     else { return nil }
     return Condition(
@@ -123,7 +132,8 @@ enum StandbyConditions {
   }
 
   private static func verification(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
-    guard let result = status.report?.verification else { return nil }
+    // The files of a standby server differ by design, and are not compared.
+    guard status.replica?.walAge == nil, let result = status.report?.verification else { return nil }
     let subject = ConditionSubject("volume", name)
     if result.differenceCount > 0 {
       var condition = Condition(

@@ -19,9 +19,10 @@ package struct DirectCopy {
   /// Copies the bulk of the data while the services still run.
   package func sendMost() async throws {
     // Verify an existing standby copy first, because routine syncs compare only changed files. If there is no space or
-    // time for the point-in-time copy that this needs, skip it; the next sync then treats all files as changed.
+    // time for the point-in-time copy that this needs, skip it; the next sync then treats all files as changed. The
+    // files of a standby server cannot be verified.
     do { if group.move == nil { try await sync(isFinal: false, verifies: true) } } catch let error as WarrenError {
-      guard [.resourceExhausted, .deadlineExceeded].contains(error.code) else { throw error }
+      guard [.resourceExhausted, .deadlineExceeded, .unimplemented].contains(error.code) else { throw error }
     }
     try await sync(isFinal: false)
     // Wait for any job that started during the copy. A running job would make the volume lock fail and waste the copy.

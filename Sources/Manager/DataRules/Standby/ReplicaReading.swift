@@ -26,6 +26,11 @@ package struct ReplicaReading: Sendable {
     replica.generation == group.generation && view.isFinal(returned, in: group)
   }
 
+  /// Whether a failover to the copy loses no acknowledged write.
+  package func isLossless(in group: StandbyGroup, _ view: StoreView) -> Bool {
+    isFinal(in: group, view) || group.isInSync(replica)
+  }
+
   /// Whether the group's primary stops writing when its lease ends.
   package func isFenced(in group: StandbyGroup) -> Bool { replica.isFenced && replica.generation == group.generation }
 }

@@ -47,7 +47,7 @@ extension StandbyPlacement {
 }
 
 extension ClusterTask {
-  fileprivate func hasStartedUp(now: Timestamp) -> Bool {
+  func hasStartedUp(now: Timestamp) -> Bool {
     guard status.state == .running else { return status.state == .complete }
     return status.health.map { $0.state == .healthy } ?? (now - meta.updatedAt >= StandbyPlacement.startupTime)
   }

@@ -194,15 +194,6 @@ package struct StandbyPlacement {
   }
 }
 
-extension StandbyPlacement {
-  /// Why the data can have no stream of PostgreSQL's log. Nil if it can, or if no service uses it.
-  var obstacleToWAL: String? {
-    if services.isEmpty || services.contains(where: \.spec.looksLikePostgres) { return nil }
-    return "'wal' is only for PostgreSQL, and no such server runs in \(services.map(\.spec.name).abridgedList); "
-      + "leave the key out, or set PGDATA in the environment of a service that is one"
-  }
-}
-
 extension StandbyPolicy {
   /// Merges the policies of volumes that fail over together. A chosen failover wins over the default.
   static func strictest(of policies: [StandbyPolicy]) -> StandbyPolicy? {
@@ -212,8 +203,7 @@ extension StandbyPolicy {
       merged.node = merged.node ?? policy.node
       merged.interval = min(merged.interval, policy.interval)
       merged.bandwidth = [merged.bandwidth, policy.bandwidth].compactMap(\.self).min()
-      merged.streamsWAL = merged.streamsWAL || policy.streamsWAL
-      merged.keepsInterval = merged.keepsInterval || policy.keepsInterval
+      merged.wal = max(merged.wal, policy.wal)
       // Copying the group takes as long as copying its slowest member.
       merged.maxFreeze = max(merged.maxFreeze, policy.maxFreeze)
       if policy.failover == merged.failover { merged.maxLoss = min(merged.maxLoss, policy.maxLoss) }

@@ -54,6 +54,7 @@ package struct StandbyPlanner {
       group.standbyNode = standbyNode(of: group, placement, in: view)
       if group.standbyNode != old?.standbyNode { group.roundTrip = nil }
       if group.stoppedDaemon != view.node(primary)?.description.startedAt { group.stoppedDaemon = nil }
+      StandbyServers.align(&group, placement, now: now)
       if !mayHaveFence(group, placement, in: view) { group.policy.failover = .manual }
       if members.contains(where: { old?.members[$0.id] != $0.dataID }) {
         group.readyGeneration = nil
@@ -123,7 +124,7 @@ package struct StandbyPlanner {
     in transaction: inout StoreTransaction
   ) throws {
     var new = group
-    if new.policy.failover == .lossless { try transaction.raiseFeatureLevel(to: .release09) }
+    if new.policy.failover == .lossless || new.server != nil { try transaction.raiseFeatureLevel(to: .release09) }
     if let writers, new.isReadyAtRest, writers != .atRest { new.readyGeneration = nil }
     let becomesReady = new.readyGeneration == nil && (writers == .healthy || writers == .atRest)
     if new.readyGeneration == nil { new.isReadyAtRest = writers == .atRest }
@@ -136,7 +137,8 @@ package struct StandbyPlanner {
     }
     if let old,
       new.primary != old.primary || new.standbyNode != old.standbyNode || new.members != old.members
-        || new.policy.failover.hasFence != old.policy.failover.hasFence || becomesReady
+        || new.policy.failover.hasFence != old.policy.failover.hasFence || new.waitsForStandby != old.waitsForStandby
+        || becomesReady
     {
       new.generation += 1
     }
@@ -159,6 +161,7 @@ package struct StandbyPlanner {
       var group = stored
       group.meta = Meta()
       group.sealedKey = []
+      if ![group.primary, group.standbyNode].contains(node) { group.server = nil }
       // Send the node and data id that the group has recorded, even if the volume has since been moved or replaced.
       let records = view.volumes(of: group).map { volume in
         var record = volume

@@ -61,13 +61,11 @@ package enum StandbyPolicies {
     }
     let placement = StandbyPlacement([volume], in: view)
     var policy = try StandbyPolicy(wire: change, base: placement.policy ?? StandbyPolicy())
+    if change.hasInterval || change.bandwidth > 0 { policy.preferCopies() }
     try policy.validate()
-    if change.failover == .lossless { try transaction.raiseFeatureLevel(to: .release09) }
+    if change.failover == .lossless || change.walMode == .sync { try transaction.raiseFeatureLevel(to: .release09) }
     if !view.storesLosslessFailover { policy = policy.withFormerDefault }
-    if policy.streamsWAL {
-      if change.wal, let obstacle = placement.obstacleToWAL { throw refusal(obstacle) }
-      if change.hasInterval || policy.interval != StandbyPolicy().interval { policy.keepsInterval = true }
-    }
+    if change.wal, let obstacle = placement.obstacleToWAL { throw refusal(obstacle) }
     if placement.records.contains(where: { $0.isPath && $0.origin?.path.isEmpty == true }) {
       throw refusal("Warren 0.2.0 did not record its relative paths; deploy its Compose file again first")
     }

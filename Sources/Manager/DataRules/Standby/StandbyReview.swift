@@ -102,14 +102,13 @@ enum StandbyReview {
           : "\(placement.title) needs no copy; its writers fail over by command, which does not stop the old ones")
     } else if policy != old.upcomingPolicy {
       let interval = DurationText.format(policy.interval)
-      if policy.streamsWAL {
+      if policy.wal != .off, let database = placement.database?.service.spec.name {
+        let waits = policy.wal != .async && placement.fences(with: policy)
         texts.append(
-          "\(placement.title) is copied to a standby, and its log streams there; \(StandbyPolicy.walLossWarning)")
+          "\(placement.title) gets a standby server of \(database) where one can stream, and else a copy every "
+            + "\(interval); " + (waits ? "commits wait for that server if it is near" : StandbyPolicy.walLossWarning))
       } else {
         texts.append("\(placement.title) is copied to a standby every \(interval); \(StandbyPolicy.lossWarning)")
-      }
-      if !policy.streamsWAL, let database = placement.services.first(where: \.spec.looksLikePostgres) {
-        texts.append("with 'wal: true' in its standby, \(database.spec.name) would lose only a moment's commits")
       }
       if policy.failover == .auto {
         texts.append("\(placement.title) fails over automatically, so \(StandbyPolicy.leaseCost)")

@@ -49,6 +49,11 @@ extension Dispatcher {
           for node in sessions.keys where changes[node] == nil { changes[node] = NodeChanges() }
         case .volume where change.changesCredentials:
           for node in sessions.keys where changes[node] == nil { changes[node] = NodeChanges() }
+        case .standbyGroup(let old, let new) where old?.server != new?.server || old?.standbyNode != new?.standbyNode:
+          // A standby server needs its service's secrets.
+          for case let node? in [old?.standbyNode, new?.standbyNode] where changes[node] == nil {
+            changes[node] = NodeChanges()
+          }
         case .node(let old?, nil):
           if isNews(event, to: old.id) { endSession(ofRemoved: old.id) }
         case .node(let old?, let new?) where old.state != .down && new.state == .down:

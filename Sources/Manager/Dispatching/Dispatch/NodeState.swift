@@ -3,7 +3,8 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// The desired state of one node: a pure projection of the store. It holds only what that node's tasks need.
+/// The desired state of one node: a pure projection of the store. It holds only what that node's tasks and standby
+/// servers need.
 struct NodeState: Equatable {
   /// Sorted by id.
   var tasks: [ClusterTask] = []
@@ -25,7 +26,8 @@ struct NodeState: Equatable {
       secrets[binding.credentialsID] = SecretGrant(isMemoryOnly: false, sealed: volume.options.sealed)
     }
     if view.secrets.isEmpty { return }
-    let referenced = live.flatMap { $0.spec.container.secretReferences.map(\.reference.valueID) }
+    let servers = view.standbyGroups.filter { $0.standbyNode == node }.compactMap(\.server?.spec)
+    let referenced = (live.map(\.spec) + servers).flatMap { $0.container.secretReferences.map(\.reference.valueID) }
     let upcoming = live.compactMap(\.nextImage?.reference)
     let logins = Set(live.map(\.spec.container.image) + upcoming)
       .compactMap { view.registryLogin(for: $0)?.currentValue }

@@ -21,12 +21,11 @@ extension RemoteNode: ReplicaOperations {
     try await transfer(.syncReplica(sync.wire), report: report)
   }
 
-  func replayWAL(ofGroup group: String) async throws -> ReplicaStatus {
+  func replayWAL(ofGroup group: String) async throws {
     let outputs = try await begin(.replayWal(group))
-    guard case .replicaStatus(let status)? = try await outputs.next() else {
+    guard case .replicaStatus? = try await outputs.next() else {
       throw WarrenError(.unavailable, "node \(node) did not finish the replay of the database's log; try again")
     }
-    return ReplicaStatus(wire: status)
   }
 
   func promoteReplica(_ promotion: ReplicaPromotion) async throws -> Replica {

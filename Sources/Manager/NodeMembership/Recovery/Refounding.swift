@@ -156,8 +156,10 @@ package struct Refounding: Sendable, Equatable {
       operation.failure = ClusterOperation.Failure(WarrenError(.failedPrecondition, reason))
       view.rewrite(operation)
     }
-    for var group in view.standbyGroups where group.move != nil || group.promotion != nil {
+    for var group in view.standbyGroups where group.move != nil || group.promotion != nil || group.commits != nil {
       group.promotion = nil
+      // The primary may have gone on alone since this state was saved.
+      group.commits = nil
       if group.move == nil { view.rewrite(group) } else { view.remove(group) }
     }
     for var stack in view.stacks where stack.deleting {

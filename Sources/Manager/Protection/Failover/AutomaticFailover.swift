@@ -43,11 +43,13 @@ package enum AutomaticFailover {
 
   /// Why the failover may not lose writes. Nil if it may, or would lose none.
   static func obstacle(toLossIn group: StandbyGroup, with reading: ReplicaReading?, in view: StoreView) -> String? {
-    if view.volumes(of: group).needNoCopy || reading?.isFinal(in: group, view) == true { return nil }
+    if view.volumes(of: group).needNoCopy || reading?.isLossless(in: group, view) == true { return nil }
     if view.node(group.primary)?.isRebooting == true {
       return "its node is rebooting, and has writes that the standby lacks"
     }
-    return group.policy.failover == .auto ? nil : "that would lose writes, which only a command accepts"
+    if group.policy.failover == .auto { return nil }
+    let isBehind = group.waitsForStandby && reading?.replica.walAge != nil
+    return (isBehind ? "its standby is out of sync, so " : "") + "that would lose writes, which only a command accepts"
   }
 
   /// - Throws: `failedPrecondition` if only an operator may accept the copy.
@@ -79,8 +81,10 @@ package enum AutomaticFailover {
     var reading = replica.map { ReplicaReading($0, askedAt: now) }
     reading?.takesWrites = takesWrites
     if let obstacle = Self.obstacle(toLossIn: group, with: reading, in: transaction.view) { return obstacle }
-    let obstacle = Promotion.obstacle(in: reading?.state(at: now), group.leaseTerms, maxLoss: group.policy.maxLoss)
-    if let obstacle { return "\(obstacle)" }
+    let state = reading?.state(in: group, at: now)
+    if let obstacle = Promotion.obstacle(in: state, group.leaseTerms, maxLoss: group.policy.maxLoss) {
+      return "\(obstacle)"
+    }
     do {
       var draft = transaction
       let plan = try FailoverPlan(group, in: draft.view)
@@ -99,9 +103,11 @@ package enum AutomaticFailover {
 }
 
 extension ReplicaReading {
-  func state(at now: Timestamp) -> Promotion.Replica {
-    Promotion.Replica(
+  func state(in group: StandbyGroup, at now: Timestamp) -> Promotion.Replica {
+    var state = Promotion.Replica(
       epoch: replica.epoch, generation: replica.generation, isFenced: replica.isFenced,
       age: max(replica.age, now - dataTime))
+    state.isInSync = group.isInSync(replica)
+    return state
   }
 }

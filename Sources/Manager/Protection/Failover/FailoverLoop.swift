@@ -77,7 +77,7 @@ package struct FailoverLoop: Sendable {
     do {
       let plan = try FailoverPlan(group, in: view)
       let reading = try await context.readReplica(of: group)
-      var replica = reading?.state(at: store.now())
+      var replica = reading?.state(in: group, at: store.now())
       replica?.isFinal = reading?.isFinal(in: group, view) == true
       let wait = await leaseObstacle(group, replica)
       if let obstacle = AutomaticFailover.obstacle(toLossIn: group, with: reading, in: view) { return obstacle }

@@ -104,7 +104,7 @@ package struct FailoverPlan: Sendable {
     }
     request.dataTime = reading.dataTime
     request.emptyVolumes = copied.filter { !reading.replica.dataIDs.contains($0.dataID) }.map(\.name)
-    request.isLossless = request.emptyVolumes.isEmpty && (copied.isEmpty || reading.isFinal(in: group, view))
+    request.isLossless = request.emptyVolumes.isEmpty && (copied.isEmpty || reading.isLossless(in: group, view))
     if let primary = view.node(group.primary), primary.state == .down, let downAt = primary.downAt {
       request.lastSeenAt = max(downAt + Self.silenceBeforeDown * -1, reading.heardPrimaryAt ?? .epoch, reading.dataTime)
     }
@@ -126,7 +126,7 @@ package struct FailoverPlan: Sendable {
   func confirm(_ accepted: FailoverRequest, with reading: ReplicaReading?) throws(WarrenError) -> FailoverRequest {
     var current = try request(with: reading)
     current.isAutomatic = accepted.isAutomatic
-    // A log's replay can fail or end early. The copy is then older than it seemed, but may still be young enough.
+    // The replay of a log by 0.8.0 can fail. The copy is then older than it seemed, but may still be young enough.
     let isWithinLimit = accepted.isAutomatic && reading.map { $0.replica.age <= group.policy.maxLoss } == true
     if let time = current.dataTime, let oldest = accepted.dataTime,
       time + Self.timeTolerance >= oldest || isWithinLimit,

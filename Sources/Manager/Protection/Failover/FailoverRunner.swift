@@ -25,7 +25,7 @@ package struct FailoverRunner {
 
   package func run() async throws {
     let group = store.view.standbyGroups[StandbyGroupID(request.group)]
-    // A primary that has given its lease back is known to be gone.
+    // Waiting for the primary gains nothing if no write is lost.
     while [request.isLossless ? nil : group?.primary, group?.standbyNode].compactMap(\.self).contains(
       where: context.isReconnecting)
     {
@@ -122,39 +122,22 @@ package struct FailoverRunner {
     }
   }
 
-  /// Has the standby's node replay the database's log, if one continues its copy.
+  /// Has a standby's node that runs 0.8.0 replay the database's log, if one continues its copy.
   /// - Returns: the copy as it is afterwards.
   private func recoverReplica(of group: StandbyGroup) async throws -> ReplicaReading? {
     let reading = try await context.readReplica(of: group)
-    guard reading?.replica.walAge != nil, let node = group.standbyNode else { return reading }
-    report("replaying the database's log on node \(node)")
-    let status: ReplicaStatus
+    guard reading?.replica.walAge != nil, let node = group.standbyNode.flatMap(store.view.node),
+      node.description.featureLevel < .release09
+    else { return reading }
+    report("replaying the database's log on node \(node.id)")
     do {
-      status = try await withCancellation(when: { await firstObstacle() }) {
-        try await context.nodes.replicas(on: node).replayWAL(ofGroup: group.id.rawValue)
+      try await withCancellation(when: { await firstObstacle() }) {
+        try await context.nodes.replicas(on: node.id).replayWAL(ofGroup: group.id.rawValue)
       }
     } catch {
-      throw WarrenError(.unavailable, "the database's log was not replayed on node \(node)", cause: error)
+      throw WarrenError(.unavailable, "the database's log was not replayed on node \(node.id)", cause: error)
     }
-    let subject = ObjectName(.volume, try store.view.findOperation(id.rawValue).subject)
-    let finding = Self.describe(status, of: subject, on: node, now: store.now())
-    try await context.advance(id) { $0.findings += finding.map { [$0] } ?? [] }
     return try await context.readReplica(of: group)
-  }
-
-  /// - Returns: nil if there was no log to replay.
-  private static func describe(_ replay: ReplicaStatus, of subject: ObjectName, on node: NodeID, now: Timestamp)
-    -> Finding?
-  {
-    if let replica = replay.replica {
-      // The answer's delay makes the time too late, so take that of the node's clock if it is earlier.
-      let end = min(replica.confirmedAt, now + replica.age * -1).inWholeSeconds
-      return Finding(.updated, subject, on: node, text: "the database's log was replayed up to \(end)")
-    }
-    if replay.walProblem.isEmpty { return nil }
-    let cause = [replay.walProblem, replay.walDetail].filter { !$0.isEmpty }.joined(separator: ": ")
-    let text = "the database's log was given up, and is in the trash of node \(node); the plain copy remains; \(cause)"
-    return Finding(.standby, subject, on: node, text: text)
   }
 
   /// Turns the standby copy into the live data. Errors are retried unless the primary is back, because the standby's

@@ -21,13 +21,8 @@ package actor LeaderGrantor {
   }
 
   package func answer(_ requests: [LeaseRequest], of node: NodeID) async throws -> [LeaseAnswer] {
-    var paused: Set<String> = []
-    for case .pause(let id, let daemon) in requests {
-      let isPaused = try await store.update {
-        try StandbyGroups.pause(StandbyGroupID(id), for: daemon, on: node, in: &$0)
-      }
-      if isPaused { paused.insert(id) }
-    }
+    var stored: Set<LeaseRequest> = []
+    for request in requests where try await perform(request, of: node) { stored.insert(request) }
     try await confirmLeadership()
     // No `await` may follow. This guarantees that once `status` sees a promotion in the store, it also sees every lease
     // that was granted before the promotion.
@@ -35,12 +30,23 @@ package actor LeaderGrantor {
     return requests.map { request in
       switch request {
       case .release(let task, let data): return Self.release(data, of: task, on: node, in: view)
-      case .pause(let id, _): return paused.contains(id) ? .granted : .refused
+      case .pause, .commits: return stored.contains(request) ? .granted : .refused
       case .lease(let id, let epoch):
         guard let group = view.standbyGroups[StandbyGroupID(id)] else { return .refused }
         return grantors[group.id, default: LeaseGrantor(.leader)].answer(
           node, epoch: epoch, terms: group.leaseTerms, now: stopwatch.elapsed)
       }
+    }
+  }
+
+  /// - Returns: whether the request asks for a change of the store, and the store has that now.
+  private func perform(_ request: LeaseRequest, of node: NodeID) async throws -> Bool {
+    switch request {
+    case .lease, .release: false
+    case .pause(let id, let daemon):
+      try await store.update { try StandbyGroups.pause(StandbyGroupID(id), for: daemon, on: node, in: &$0) }
+    case .commits(let id, let state):
+      try await store.update { try StandbyServers.store(state, of: StandbyGroupID(id), from: node, in: &$0) }
     }
   }
 

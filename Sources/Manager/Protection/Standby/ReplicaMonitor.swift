@@ -25,6 +25,9 @@ package struct ReplicaReport: Sendable {
   package var walDetail = ""
   /// See `ReplicaStatus.roundTrip`.
   var roundTrip: Duration?
+  /// See `ReplicaStatus.asyncReason`.
+  var asyncReason = ""
+  package var notKept: [String] = []
 }
 
 /// Keeps the nodes' replication reports in the leader's memory, so that replication causes no Raft writes.
@@ -94,6 +97,8 @@ package final class ReplicaMonitor: Sendable {
           entry.report.verification = status?.verification ?? ReplicaVerification()
           entry.report.unwritableDataIDs = status?.unwritableDataIDs
           entry.report.roundTrip = status?.roundTrip
+          entry.report.asyncReason = status?.asyncReason ?? ""
+          entry.report.notKept = status?.notKept ?? []
         } else if node == entry.formerStandby {
           entry.report.formerReplica = status?.replica
         } else if node == entry.standbyNode {

@@ -47,11 +47,24 @@ package struct StandbyStatus {
     walProblem = obstacleToWAL(in: view)
   }
 
+  /// Whether a failover would lose no acknowledged commit of the database.
+  package var isInSync: Bool { replica.map(group.isInSync) == true }
+
+  /// Why the commits do not wait for a standby server that streams. Nil if they do, or if none streams.
+  package var asyncReason: String? {
+    guard group.server != nil, replica?.walAge != nil, !isInSync, state == .ok, walProblem == nil else { return nil }
+    if group.policy.wal == .async { return "its 'wal' is async, or is from 0.8.0 and has not been deployed since" }
+    if group.isDistant { return "its standby is over 5 ms away; to wait for it all the same, set 'wal: sync'" }
+    if !group.waitsForStandby { return "its failover is manual" }
+    return report.flatMap { $0.asyncReason.isEmpty ? nil : $0.asyncReason } ?? "its standby is catching up"
+  }
+
   private func obstacleToWAL(in view: StoreView) -> String? {
-    guard group.policy.streamsWAL, state == .ok, let report else { return nil }
-    let nodes = [group.primary, group.standbyNode].compactMap(\.self)
-    // An outdated node streams no log, and reports no problem with it.
-    if let obstacle = OutdatedNodes.obstacle(toUsing: nodes, in: view) { return obstacle }
+    guard group.policy.wal != .off, placement.database != nil, state == .ok, let report else { return nil }
+    if group.server == nil {
+      // Two nodes of 0.8.0 still stream a required log in their own way.
+      return replica?.walAge == nil ? StandbyServers.obstacle(to: group, in: view) : nil
+    }
     return report.walProblem.isEmpty ? nil : report.walProblem
   }
 
@@ -76,9 +89,10 @@ package struct StandbyStatus {
       let lack = placement.lackOfNode(for: group.policy, isLasting: false) ?? fault
       state = lack == nil ? .pending : .missing
       cause = lack ?? "a node is being chosen"
-    } else if let replica, replica.age > oldAfter {
+    } else if let replica, replica.age > oldAfter, !isInSync {
       state = .old
-      cause = fault ?? "a copy is taking longer than the interval"
+      let stream = replica.walAge == nil || report?.walProblem.isEmpty != false ? nil : report?.walProblem
+      cause = fault ?? stream ?? "a copy is taking longer than the interval"
     } else if let fault {
       state = .failing
       cause = fault
@@ -119,10 +133,6 @@ package struct StandbyStatus {
     if wantsAuto, let replica, !replica.isFenced || replica.generation != group.generation {
       return "no copy has been made since its node confirmed its fence"
     }
-    // With `wal`, the maximum loss may be shorter than the interval. That holds only while the age counts from the log.
-    if wantsAuto, let replica, replica.walAge != replica.age, group.policy.maxLoss <= group.policy.interval {
-      return "between two copies its standby gets older than --max-loss; copy more often, or raise that"
-    }
     return placement.tie
   }
 
@@ -154,9 +164,13 @@ package struct StandbyStatus {
     message.age = replica.age.wire
     if let lag = replica.walAge { message.walLag = lag.wire }
     message.fenced = replica.isFenced && replica.generation == group.generation
+    message.inSync = isInSync
+    message.asyncReason = asyncReason ?? ""
+    if replica.walAge != nil { message.notKept = report?.notKept ?? [] }
+    let mayLose = group.policy.failover == .auto || placement.records.needNoCopy
     message.autoReady =
-      (group.policy.failover == .auto || placement.records.needNoCopy) && message.fenced && failoverObstacle == nil
-      && view.isReady(group.standbyNode) && replica.age <= group.policy.maxLoss
+      (isInSync || mayLose && replica.age <= group.policy.maxLoss) && message.fenced && failoverObstacle == nil
+      && view.isReady(group.standbyNode)
     return message
   }
 }

@@ -40,8 +40,10 @@ struct StandbyWatch {
 
   /// The first measurement decides. But a busy machine makes a round trip seem longer, so a short one corrects that.
   private func note(roundTrip trip: Duration, in group: inout StandbyGroup) {
-    let isFirst = group.roundTrip == nil && group.policy.failover == .lossless
+    let waited = group.waitsForStandby
+    let isFirst = group.roundTrip == nil && group.policy.failover.hasFence
     if isFirst || group.isDistant && trip <= StandbyPolicy.longestRoundTrip { group.roundTrip = trip }
+    if group.waitsForStandby != waited { group.generation += 1 }
   }
 
   private func fault(of group: StandbyGroup, _ report: ReplicaReport, in view: StoreView) -> PrimaryFault.Kind? {

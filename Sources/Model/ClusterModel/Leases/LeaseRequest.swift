@@ -6,6 +6,8 @@ package enum LeaseRequest: Hashable, Sendable {
   case release(task: TaskID, dataID: String)
   /// Asks the leader to make the failover manual until the daemon that started at this time has a successor.
   case pause(group: String, daemon: Timestamp)
+  /// Asks the leader to store the state. It is granted if the leader has done so.
+  case commits(group: String, CommitState)
 }
 
 package enum LeaseAnswer: Hashable, Sendable {

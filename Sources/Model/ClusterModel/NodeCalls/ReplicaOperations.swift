@@ -7,16 +7,19 @@ package protocol ReplicaOperations: Sendable {
   /// - Throws: `unavailable` if the standby's node does not answer, and `unimplemented` if either node lacks rsync.
   func syncReplica(_ sync: ReplicaSync, report: @escaping FetchReport) async throws
 
-  /// Called on the standby's node before a promotion. Recovers the copy of a database with the log that continues it.
-  /// - Returns: a status whose `replica` has the age of the recovered database. If the recovery failed, that is nil,
-  ///   `walProblem` says why, and the plain copy remains.
-  func replayWAL(ofGroup group: String) async throws -> ReplicaStatus
+  /// Called before a promotion on a standby's node that runs 0.8.0. Recovers the copy of a database with the log that
+  /// continues it. If that fails, the plain copy remains.
+  func replayWAL(ofGroup group: String) async throws
 
   /// Called on the standby's node. Turns the standby copy into volume directories. The call is idempotent while the
   /// standby plan exists.
   /// - Returns: the copy that was promoted.
   /// - Throws: `failedPrecondition` if the node has no complete copy of the requested volumes from the requested epoch.
   func promoteReplica(_ promotion: ReplicaPromotion) async throws -> Replica
+}
+
+extension ReplicaOperations {
+  package func replayWAL(ofGroup group: String) async throws {}
 }
 
 extension VolumeOperations {

@@ -17,9 +17,10 @@ package struct Replica: Hashable, Sendable {
   package var age = Duration.zero
   /// Whether `age` is based on the node's wall clock, because the node has rebooted since `confirmedAt`.
   package var isAgeEstimated = false
-  /// Like `age`, for the streamed log that continues the copy; nil if there is none. If the group holds only the
-  /// database, `age` and `confirmedAt` count from the log too.
+  /// Equal to `age` if the copy is that of a standby server. With 0.8.0, the age of the log that continues the copy.
   package var walAge: Duration?
+  /// What the primary has last told the node of the standby server.
+  package var commits: CommitState?
   /// The time of the earlier copy that the node keeps because a writer fails. See `SoundCopy`.
   package var soundAt: Timestamp?
 

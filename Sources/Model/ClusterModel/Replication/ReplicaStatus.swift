@@ -31,6 +31,10 @@ package struct ReplicaStatus: Hashable, Sendable {
   package var walDetail = ""
   /// Reported by the primary: the shortest round trip to the standby's node that its daemon has seen.
   package var roundTrip: Duration?
+  /// Reported by the primary: why its commits do not wait for the standby server, and the cure.
+  package var asyncReason = ""
+  /// Reported by the primary: what a failover to the standby server would not keep.
+  package var notKept: [String] = []
 
   package init(group: String) { self.group = group }
 }

@@ -5,7 +5,9 @@ extension ServiceSpec {
   /// Whether the service asks for a standby of any of its data.
   package var asksForStandby: Bool { !standbys.isEmpty || defaultStandby != nil }
 
-  package var asksForWAL: Bool { standbys.values.contains(where: \.streamsWAL) || defaultStandby?.streamsWAL == true }
+  package var asksForWAL: Bool {
+    standbys.values.contains(where: \.wal.isRequired) || defaultStandby?.wal.isRequired == true
+  }
 
   /// See `StandbyPolicy.withFormerDefault`.
   package var withFormerStandbyDefault: ServiceSpec {
@@ -13,15 +15,6 @@ extension ServiceSpec {
     spec.standbys = standbys.mapValues(\.withFormerDefault)
     spec.defaultStandby = defaultStandby?.withFormerDefault
     return spec
-  }
-
-  /// Whether the image's name, the environment or a mount shows that the service is a PostgreSQL server.
-  package var looksLikePostgres: Bool {
-    let container = task.container
-    let name = container.image.lowercased()
-    let isNamed = ["postgres", "postgis", "timescale", "pgvect"].contains { name.contains($0) }
-    return isNamed && !name.contains("backup") || container.env.contains { $0.hasPrefix("PGDATA=") }
-      || container.mounts.contains { !$0.readOnly && $0.target.hasPrefix("/var/lib/postgresql") }
   }
 
   /// The default policy, if it applies to the data at `target`: that data has no policy of its own, does not decline,
@@ -50,4 +43,14 @@ extension ServiceSpec {
 
   /// The mounts of volumes, and of host paths that can hold data.
   package var dataMounts: [Mount] { task.container.mounts.filter { $0.kind == .volume || $0.dataPath != nil } }
+}
+
+extension ContainerSpec {
+  /// Whether the image's name, the environment or a mount suggests that the container is a PostgreSQL server.
+  package var looksLikePostgres: Bool {
+    let name = image.lowercased()
+    let isNamed = ["postgres", "postgis", "timescale", "pgvect"].contains { name.contains($0) }
+    return isNamed && !name.contains("backup") || env.contains { $0.hasPrefix("PGDATA=") }
+      || mounts.contains { !$0.readOnly && $0.target.hasPrefix("/var/lib/postgresql") }
+  }
 }

@@ -12,6 +12,23 @@ package struct StandbyPolicy: Hashable, Sendable {
     package var hasFence: Bool { self != .manual }
   }
 
+  /// Whether PostgreSQL gets a standby server in place of copies. See docs/design/wal.md. Among the policies of one
+  /// group, the last case wins.
+  package enum WAL: Comparable, Sendable, CaseIterable {
+    /// Where one is possible. Commits wait for it if it is near, and the writers have a fence.
+    case automatic
+    case off
+    /// Commits never wait for it.
+    case async
+    /// Like `automatic`, but refused for other data.
+    case required
+    /// Commits wait for it at any distance.
+    case sync
+
+    /// Whether the owner has asked for a standby server.
+    package var isRequired: Bool { self > .off }
+  }
+
   /// The node for the standby. Nil means any node on which the volume's services may run.
   package var node: NodeID?
   package var interval = Duration.seconds(60)
@@ -21,30 +38,30 @@ package struct StandbyPolicy: Hashable, Sendable {
   package var maxFreeze = Duration.seconds(5)
   /// The bandwidth limit in bytes per second; nil for no limit.
   package var bandwidth: Int64?
-  /// Whether PostgreSQL's write-ahead log streams to the standby's node between copies. See docs/design/wal.md.
-  package var streamsWAL = false
-  /// Whether `interval` was chosen, and so also holds while the log streams. Set only with `streamsWAL`.
-  package var keepsInterval = false
+  package var wal = WAL.automatic
 
   package init(failover: Failover = .lossless) { self.failover = failover }
 
-  /// The policy without the difference between the default failover of 0.8.0 and today's. That release stored its
-  /// default as `manual`, and its clients still send that, so the difference is no change of a file.
+  /// The policy as 0.8.0 would have stored it. Its default failover was `manual`, it had no stream by default, and its
+  /// streams were asynchronous. Its clients still send that, so the difference is no change of a file.
   package var withFormerDefault: StandbyPolicy {
     var policy = self
     if failover == .lossless { policy.failover = .manual }
+    policy.wal = wal.isRequired ? .async : .off
     return policy
   }
 
-  /// A standby that is further away gets no fence by default, because the link to it is more likely to fail.
+  /// Call this if the owner has set the interval or the bandwidth, which only copies have.
+  package mutating func preferCopies() { if wal == .automatic { wal = .off } }
+
+  /// A standby that is further away gets no fence by default, because the link to it is more likely to fail. Nor do
+  /// commits wait for it.
   package static let longestRoundTrip = Duration.milliseconds(5)
 
   /// The warning that is shown wherever a standby is offered.
   package static let lossWarning = "after a failover, writes since the last copy are lost"
-  /// Replaces `lossWarning` for a standby with `streamsWAL`.
+  /// Replaces `lossWarning` for a standby server that is not in sync.
   package static let walLossWarning = "after a failover, the commits that the stream had not delivered are lost"
-  /// The time between two copies while a log streams, unless `keepsInterval` is set.
-  package static let intervalWithWAL = Duration.seconds(600)
   /// The cost that is named wherever `auto` is recommended.
   package static let leaseCost = "the service stops while no lease can be had"
   package static let roomNote = "each of its two nodes needs room for twice the data, or once on XFS or btrfs"
@@ -64,7 +81,7 @@ package struct StandbyPolicy: Hashable, Sendable {
       throw WarrenError(.invalidArgument, "the standby's node is not a node's name; see 'warren node list'")
     }
     guard failover == .auto else { return }
-    if streamsWAL {
+    if wal.isRequired {
       guard maxLoss < .seconds(30) else { return }
       throw WarrenError(
         .invalidArgument,

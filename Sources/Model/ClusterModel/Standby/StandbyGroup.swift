@@ -34,7 +34,8 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   package var standbyNode: NodeID?
   /// Incremented when another node becomes the primary.
   package var epoch: UInt64 = 1
-  /// Incremented with each change of the nodes, the members, their data ids, or whether the writers have a fence.
+  /// Incremented with each change of the nodes, the members, their data ids, whether the writers have a fence, or
+  /// `waitsForStandby`.
   package var generation: UInt64 = 1
   /// The key with which the primary and the standby's node authenticate each other.
   package var sealedKey: [UInt8] = []
@@ -53,7 +54,7 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   /// Whether `readyGeneration` was set while no writer was running, so that the data may not be initialized yet.
   package var isReadyAtRest = false
   package var fault: PrimaryFault?
-  /// The round trip between the two nodes when the standby was placed. Measured only for the default failover.
+  /// The round trip between the two nodes when the standby was placed. Measured only with a fence.
   package var roundTrip: Duration?
   /// The start of the primary's daemon, if that has stopped in order. The failover is manual until the next one is up.
   package var stoppedDaemon: Timestamp?
@@ -61,6 +62,10 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   package var hasAwaitedReboot = false
   /// The time of the last `SoundCopy`, until the writers have recovered. It is in the trash once no standby has it.
   package var soundCopy: Timestamp?
+  /// Nil unless the data seems to be PostgreSQL's, and both nodes can stream its log.
+  package var server: StandbyServer?
+  /// What the primary has last told the leader.
+  package var commits: CommitState?
   package var unknown = UnknownFields()
 
   package init(id: Identifier<StandbyGroup>, primary: NodeID) {
@@ -68,8 +73,20 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
     self.primary = primary
   }
 
-  package var isDistant: Bool { roundTrip ?? .zero > StandbyPolicy.longestRoundTrip }
+  package var isDistant: Bool { policy.wal != .sync && roundTrip ?? .zero > StandbyPolicy.longestRoundTrip }
   package var volumeIDs: [VolumeID] { members.keys.sorted() }
+
+  /// Whether the database's commits are to wait for the standby server.
+  package var waitsForStandby: Bool {
+    server != nil && standbyNode != nil && policy.failover.hasFence && policy.wal != .async && !isDistant
+  }
+
+  /// Whether the copy has each commit that the primary has acknowledged, and will have until a promotion. The primary
+  /// goes on alone once either the leader or the standby's node has stored that, so both have to agree.
+  package func isInSync(_ replica: Replica) -> Bool {
+    waitsForStandby && replica.generation == generation && replica.isFenced
+      && [commits, replica.commits].allSatisfy { $0?.isInSync == true && $0?.generation == generation }
+  }
 
   /// Whether the copy is of the current epoch, and covers all of the group's current data.
   package func isWhole(_ replica: Replica) -> Bool {

@@ -16,6 +16,8 @@ package enum Promotion {
     /// For how long the primary may have written after the copy was made.
     package var age: Duration
     package var isFinal = false
+    /// See `StandbyGroup.isInSync`. Such a copy has no age, but its primary's lease still has to end.
+    package var isInSync = false
 
     package init(epoch: UInt64, generation: UInt64, isFenced: Bool, age: Duration) {
       self.epoch = epoch
@@ -81,7 +83,7 @@ package enum Promotion {
     guard let replica, replica.epoch == terms.epoch else { return .noReplica }
     guard replica.generation == terms.generation else { return .notFenced }
     guard replica.isFenced else { return .notFenced }
-    return replica.isFinal || replica.age <= maxLoss ? nil : .tooOld
+    return replica.isFinal || replica.isInSync || replica.age <= maxLoss ? nil : .tooOld
   }
 
   /// Whether the leader may make the failover manual for a daemon that stops. A promotion relies on the fence.

@@ -99,8 +99,7 @@ struct ManagerRole: NodeRole {
     parts.checks = [SelfCheck("store") { _ = try await log.readBarrier() }]
     parts.certificateExpiries = { CertificateQueries.certificateExpiries(now: store.now(), in: store.view) }
     parts.conditions = { control.duties.conditionReader.conditions(in: store.view) }
-    parts.standbyAges = { control.duties.conditionReader.standbyAges(in: store.view, now: .now) }
-    parts.walLags = { control.duties.conditionReader.walLags(in: store.view, now: .now) }
+    parts.standbys = { control.duties.conditionReader.standbyFigures(in: store.view, now: .now) }
     if let network {
       let standing = StandingWatch(store: store, gate: network.gate, transport: control.transport)
       let others = CertificateCalls(credentials, ofManager: configuration.nodeID, store: store, book: book)

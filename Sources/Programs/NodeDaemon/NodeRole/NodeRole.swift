@@ -37,8 +37,7 @@ struct RoleParts {
   var checks: [SelfCheck] = []
   /// Returns the cluster's conditions. Nil on a worker.
   var conditions: (@Sendable () -> [Condition])?
-  var standbyAges: @Sendable () -> [String: Duration?] = { [:] }
-  var walLags: @Sendable () -> [String: Duration?] = { [:] }
+  var standbys: @Sendable () -> [String: StandbyFigures] = { [:] }
   var certificateExpiries: (@Sendable () -> [String: Timestamp])?
   /// Nil when the node has no usable certificate.
   var renewal: CertificateRenewal?

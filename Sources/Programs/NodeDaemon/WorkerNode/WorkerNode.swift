@@ -126,9 +126,10 @@ struct WorkerNode: Service {
       askLeader: { try await session.askForLeases(nodeID, $0) },
       askPeer: { try await peers.request($0, to: $1, in: $2) })
     diskProbe = DiskProbe(dataDirectory: data)
+    let secrets = SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger)
     let databases = ReplicationReconciler.Databases(
-      copies: copies, runtime: runtime, runDirectory: network.configuration.runPath("wal"),
-      holdsLease: { await leases.holdsLease($0) })
+      copies: copies, runtime: runtime, secrets: secrets, leases: leases,
+      runDirectory: network.configuration.runPath("wal"), askLeader: { try await session.askForLeases(nodeID, $0) })
     let replication = ReplicationReconciler(
       volumes: volumes, source: copies, peers: peers, probe: diskProbe, databases: databases, logger: logger,
       giveBack: { try await leases.giveBack($0) }, isFenced: { await leases.isFenced($0) })
@@ -137,8 +138,8 @@ struct WorkerNode: Service {
       namespace: { [network] in network.namespacePath($0) }, isFit: { [address] in await address.isFit }, logger: logger
     )
     let reconcilers = ReconcilerList(
-      secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),
-      images: ImageReconciler(runtime: runtime), leases: leases, volumes: volumes, copies: copies, backups: backups,
+      secrets: secrets, images: ImageReconciler(runtime: runtime), leases: leases, volumes: volumes, copies: copies,
+      backups: backups,
       standbys: [grantor, peers, replication], catalog: catalog, ownPorts: ownPorts,
       network: NetworkReconciler(
         .init(node: nodeID, filesDirectory: "\(data)/tasks"), network: network, cluster: routing, logger: logger),

@@ -23,6 +23,12 @@ package struct NodeTime: Codable, Equatable, Sendable {
   package var uptime: Duration { .nanoseconds(uptimeNanoseconds) }
   package var date: Timestamp { Timestamp(nanosecondsSinceEpoch: dateNanoseconds) }
 
+  package func minus(_ time: Duration) -> NodeTime {
+    NodeTime(
+      boot: boot, uptimeNanoseconds: uptimeNanoseconds &- time.nanoseconds,
+      dateNanoseconds: dateNanoseconds &- time.nanoseconds)
+  }
+
   /// The time since `earlier`, by whichever of the two clocks has advanced more. The wall clock can be set back, and
   /// the uptime stops while a VM is paused.
   func elapsed(since earlier: NodeTime) -> Duration {

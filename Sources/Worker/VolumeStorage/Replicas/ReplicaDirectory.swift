@@ -11,7 +11,7 @@ import SystemPackage
 ///     GROUP.replica/spare/ID/data
 ///     GROUP.replica/checked           a `SentIndex` of the entries that were found equal in both trees
 ///     GROUP.replica/ID.json           the volume's `sent.json`
-///     GROUP.replica/wal/ID            a `ReceivedWAL`
+///     GROUP.replica/carried           a stopped primary's `UnloggedFiles`
 ///
 /// A tree (`incoming` or `spare`) is removed from the manifest before any write, and added back once synced to disk.
 package struct ReplicaDirectory: Sendable {
@@ -21,10 +21,7 @@ package struct ReplicaDirectory: Sendable {
   let room: StandbyRoom
   /// Digests and other notes on large files. The caller keeps them from one transfer to the next.
   package var notes = TransferNotes()
-  /// Returns the log that is being received, whose latest marks are only in memory.
-  package var findLiveWAL: @Sendable () -> ReceivedWAL? = { nil }
 
-  var liveWAL: ReceivedWAL? { findLiveWAL() }
   var manifestFile: String { "\(path)/manifest.json" }
 
   /// The stored manifest, corrected so that a tree that lacks the data of any volume or path is not listed as complete.
@@ -44,15 +41,19 @@ package struct ReplicaDirectory: Sendable {
   }
 
   /// The replica's description; nil if it has no whole copy.
-  package func replica(at now: NodeTime) -> Replica? {
+  /// - Parameter streamedUntil: the time of a standby server's tree, which the manifest has only now and then.
+  package func replica(at now: NodeTime, streamedUntil: NodeTime? = nil) -> Replica? {
     let manifest = manifest
     guard var copy = manifest.copy else { return nil }
     // During a transfer the sound copy is the only whole one, and is still kept.
     if copy.trees == [.spare] { copy.soundAt = manifest.sound?.wayBack?.confirmedAt }
-    guard let time = walTime(of: copy) else { return copy.replica(at: now) }
-    if copy.wal?.server.directory.isAlone == true { copy.confirmedAt = time }
+    guard let server = manifest.server, server.hasStreamed, copy.hasStreamed == true else {
+      return copy.replica(at: now)
+    }
+    copy.confirmedAt = streamedUntil ?? copy.confirmedAt
     var replica = copy.replica(at: now)
-    replica.walAge = now.elapsed(since: time)
+    replica.walAge = replica.age
+    replica.commits = server.commits
     return replica
   }
 
@@ -139,10 +140,8 @@ package struct ReplicaDirectory: Sendable {
   /// - Parameter contents: the description of the new copy. Pass nil if the received files are not a consistent
   ///   snapshot; the previous copy then remains the replica.
   /// - Parameter moment: the earliest time at which that snapshot can have been taken.
-  /// - Parameter wal: the log that continues the snapshot.
   package func commit(
-    _ contents: ReplicaContents?, token: UInt64, moment: NodeTime, wal: ReceivedWAL.Continuation? = nil,
-    writers: WriterHealth = .healthy
+    _ contents: ReplicaContents?, token: UInt64, moment: NodeTime, writers: WriterHealth = .healthy
   ) async throws {
     var manifest = manifest
     let old = manifest.copy
@@ -153,13 +152,14 @@ package struct ReplicaDirectory: Sendable {
       var sound = manifest.sound ?? SoundCopy()
       manifest.replaced = replaced(of: sound.kept ?? old, by: contents, now: moment)
       if manifest.replaced != nil, let kept = sound.wayBack { manifest.replaced = Self.trashing(kept, now: moment) }
-      sound.commit(after: old?.inSpare, while: writers)
+      // A former standby server's tree stays until the next one has streamed.
+      sound.commit(after: old?.inSpare, while: old?.hasStreamed == true ? max(writers, .starting) : writers)
       if manifest.replaced != nil || sound.kept?.contents.epoch != contents.epoch { sound.forget() }
       manifest.sound = sound
       let isSame = isUnchanged && manifest.replaced == nil && old?.contents.idsWithData == contents.idsWithData
       manifest.copy = ReplicaManifest.Copy(
         contents: contents, trees: isSame ? old?.trees ?? [] : [.incoming],
-        files: contents.idsWithData.filter { type(of: $0, in: .incoming) == S_IFREG }, confirmedAt: moment, wal: wal)
+        files: contents.idsWithData.filter { type(of: $0, in: .incoming) == S_IFREG }, confirmedAt: moment)
       if manifest.copy?.trees == [.incoming] { manifest.copy?.soundAt = sound.wayBack?.confirmedAt }
     }
     try Self.makeDirectory(path)
@@ -169,7 +169,6 @@ package struct ReplicaDirectory: Sendable {
     // Discard the notes if `contents` is nil, because the files may have failed verification.
     if contents == nil { notes.discard() } else { notes.commit() }
     try await trashReplaced()
-    try await trimWAL()
   }
 
   private func check(_ contents: ReplicaContents, replacing old: ReplicaContents?) throws {

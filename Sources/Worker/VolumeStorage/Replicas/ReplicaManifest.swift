@@ -5,7 +5,7 @@ import Foundation
 /// takes effect when this file is replaced.
 struct ReplicaManifest: Codable, Equatable, Sendable {
   enum Tree: String, Codable, CaseIterable {
-    /// The tree that rsync writes to.
+    /// The tree that rsync or a standby server writes to.
     case incoming
     /// A local copy of `incoming`. The spare stays complete while a transfer modifies `incoming`.
     case spare
@@ -18,12 +18,14 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
     /// The data ids of those group members that are regular files rather than directories.
     var files: Set<String>
     var confirmedAt: NodeTime
-    /// The streamed log of a database that continues this copy.
-    var wal: ReceivedWAL.Continuation?
+    /// Only in a manifest of 0.8.0.
+    var wal: ReceivedWAL?
+    /// Whether the copy is the tree of a present or former standby server.
+    var hasStreamed: Bool?
     /// The time of the different, sound copy that was kept when this one was made.
     var soundAt: NodeTime?
 
-    /// The copy as the spare tree holds it once the next one is complete. Its log is deleted then.
+    /// The copy as the spare tree holds it once the next one is complete.
     var inSpare: Copy? {
       trees.contains(.spare) ? Copy(contents: contents, trees: [.spare], files: files, confirmedAt: confirmedAt) : nil
     }
@@ -62,6 +64,7 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
   var copy: Copy?
   /// Nil in a manifest of 0.8.0.
   var sound: SoundCopy<Copy>?
+  var server: ReplicaServer?
   var replaced: Replaced?
   /// The volume that each group member becomes, keyed by its data id on the primary. Nil until a promotion has begun.
   var targets: [String: Target]?

@@ -16,15 +16,20 @@ package struct ReplicaSeed: Sendable {
 
 extension ReplicaDirectory {
   /// Copies the seed into `directory`. If the seed is missing or there is no room, rsync later sends everything.
-  func fill(_ directory: String, from seed: ReplicaSeed) async throws {
-    // Try the live volume first and then the trash, because a switchover may move the volume to the trash at any
-    // moment.
-    let own = [try directories.data(seed.dataID), "\(try directories.trash.path(seed.dataID))/data"]
-    for source in own + [seed.hostPath].compactMap(\.self) where fileType(of: source) == S_IFDIR {
+  /// - Returns: whether the seed was copied.
+  @discardableResult func fill(_ directory: String, from seed: ReplicaSeed) async throws -> Bool {
+    for source in try sources(of: seed) where fileType(of: source) == S_IFDIR {
       let isCopied = (try? await copies.mirror([directory: OriginalData(ownPath: source, name: source)])) != nil
       try Task.checkCancellation()
       unlink(CopyIndex.file(ofCopyAt: "\(directory)/data"))
-      if isCopied { return }
+      if isCopied { return true }
     }
+    return false
+  }
+
+  /// The live volume comes before the trash, because a switchover may move the volume to the trash at any moment.
+  func sources(of seed: ReplicaSeed) throws -> [String] {
+    [try directories.data(seed.dataID), "\(try directories.trash.path(seed.dataID))/data", seed.hostPath]
+      .compactMap(\.self)
   }
 }

@@ -1,119 +1,122 @@
 import ClusterModel
 import FileCopy
-import Glibc
+import Foundation
 import SystemPackage
 
 /// A PostgreSQL server's main process on this node. A container writes all that is read here, so no link is followed.
-/// All calls block. https://www.postgresql.org/docs/current/storage-file-layout.html
+/// All calls block.
 package struct Postmaster: Sendable {
+  package enum Status: String, Sendable {
+    case starting, stopping, ready, standby
+  }
+
   /// The official image keeps its data in `18/docker`, and owners often add a level.
   private static let mostDepth = 3
   private static let mostDirectories = 2000
 
   package let pid: Int32
   package let port: UInt16
-  private let data: OriginalData
-  private let dataID: String
-  private let names: [String]
+  /// At the time when the process was found.
+  package let status: Status
+  /// The data directory, as the server sees it.
+  package let data: PostgresData
   /// `/proc/PID`. It stays with this process, even if another one gets its pid.
   private let process: Inode
 
   /// The path of the server's network namespace. Valid while this value exists.
   package var networkNamespace: String { "\(process.path)/ns/net" }
 
-  /// Finds a server that accepts connections, and whose data directory is in `data`.
-  /// - Parameter pids: the processes of the containers that write to the data.
-  package static func find(in data: OriginalData, id: String, among pids: some Collection<Int32>) -> Postmaster? {
-    var queue: [[String]] = [[]]
-    var index = 0
-    while index < min(queue.count, mostDirectories) {
-      let names = queue[index]
-      index += 1
-      guard let directory = try? data.open().directory(at: names) else { continue }
-      if let lines = try? directory.entry(named: "postmaster.pid")?.text(atMost: 8192) {
-        let found = pids.lazy.compactMap { Postmaster($0, lockFile: lines, data, id, names, directory) }.first
-        if let found { return found }
-      } else if names.count < mostDepth {
-        queue += ((try? directory.names()) ?? []).prefix(mostDirectories).map { names + [$0.text] }
-      }
-    }
+  package static func find(among pids: some Collection<Int32>) -> Postmaster? {
+    for pid in pids.sorted() { if let postmaster = Postmaster(pid) { return postmaster } }
     return nil
   }
 
+  /// Whether the process runs PostgreSQL's server program.
+  package static func isPostgres(_ pid: Int32) -> Bool {
+    (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\(pid)/exe"))?.hasSuffix("/postgres") == true
+  }
+
   /// The lock file's lines are described in PostgreSQL's `pidfile.h`.
-  private init?(
-    _ pid: Int32, lockFile: String, _ data: OriginalData, _ dataID: String, _ names: [String], _ directory: Inode
-  ) {
+  package init?(_ pid: Int32) {
+    guard let process = try? Inode(open("/proc/\(pid)", Inode.pathOnly | O_CLOEXEC)),
+      Self.isPostgres(pid),
+      let directory = try? Inode(openat(process.descriptor, "cwd", Inode.pathOnly | O_CLOEXEC)),
+      let lockFile = try? directory.entry(named: "postmaster.pid")?.text(atMost: 8192),
+      let status = try? process.entry(named: "status")?.text(atMost: 8192)
+    else { return nil }
     let lines = lockFile.split(separator: "\n", omittingEmptySubsequences: false)
     guard lines.count > 3, let port = UInt16(lines[3]),
-      let process = try? Inode(open("/proc/\(pid)", Inode.pathOnly | O_CLOEXEC)),
-      Self.isSame("cwd", of: process, as: directory),
-      let status = try? process.entry(named: "status")?.text(atMost: 8192),
       status.split(separator: "\n").first(where: { $0.hasPrefix("NSpid:") })?.split(separator: "\t").last == lines[0]
     else { return nil }
     self.pid = pid
     self.port = port
-    self.data = data
-    self.dataID = dataID
-    self.names = names
     self.process = process
+    // Servers before version 10 write no status.
+    self.status = lines.count > 7 ? Status(rawValue: String(lines[7].prefix { $0 != " " })) ?? .starting : .ready
+    data = PostgresData(directory: directory)
   }
 
-  /// Describes the server as it is now.
-  /// - Parameter isOnlyMember: whether its volume is the only one of the standby group.
-  /// - Throws: `failedPrecondition` if the server has ended, or a copy of its directory could not replay its log.
-  package func describe(isOnlyMember: Bool) throws -> PostgresServer {
+  package func send(_ signal: Int32) { if (try? process.entry(named: "status")) != nil { kill(pid, signal) } }
+
+  /// Describes the server's directory, if that is in `volume`.
+  /// - Parameter isOnlyMember: whether the volume is the only one of its standby group.
+  /// - Throws: `failedPrecondition` if a standby server could not follow this one.
+  package func describe(in volume: OriginalData, id: String, isOnlyMember: Bool) throws -> PostgresServer? {
     func require(_ condition: Bool, _ problem: String) throws {
       if !condition { throw WarrenError(.failedPrecondition, problem) }
     }
-    let directory = try data.open().directory(at: names)
-    try require(Self.isSame("cwd", of: process, as: directory), "the server has stopped; start it")
-    let version = try directory.entry(named: "PG_VERSION")?.text(atMost: 16).prefix(while: \.isNumber)
-    try require((version.flatMap { Int($0) } ?? 0) >= 10, "the server is older than PostgreSQL 10; upgrade it")
-    let isInRecovery = try ["standby.signal", "recovery.signal", "recovery.conf"].contains {
-      try directory.entry(named: $0) != nil
-    }
-    try require(!isInRecovery, "the server is in recovery; promote it, or remove 'wal' from its standby")
+    guard let names = try path(in: volume) else { return nil }
+    let own = try PostgresData(names, in: volume)
+    let version = try own.version()
+    try require(version >= 13, "the server is older than PostgreSQL 13; upgrade it, or set 'wal: false'")
+    try require(
+      try isOnlyMember && PostgresData.fills(volume, at: names),
+      "other data shares its standby; give the server one writable volume for itself, or set 'wal: false'")
+    let isInRecovery = try ["standby.signal", "recovery.signal"].contains { try own.directory.entry(named: $0) != nil }
+    try require(!isInRecovery, "the server is in recovery; promote it, or set 'wal: false'")
     for name in ["pg_wal", "base"] {
-      let isInside = (try? directory.directory(at: [name])).map { Self.isSame("cwd/\(name)", of: process, as: $0) }
-      try require(isInside == true, "the server's \(name) is a link or a mount; move it into the data directory")
+      let isInside = try own.directory.entry(named: name).map { try FileStamp($0).type == S_IFDIR } == true
+      try require(
+        try isInside && sees(name, of: own),
+        "the server's \(name) is a link or a mount; move it into the data directory")
     }
     try require(
-      try directory.directory(at: ["pg_tblspc"]).names().isEmpty,
-      "the server has tablespaces; move their tables into the data directory, or remove 'wal' from its standby")
-    let owner = try FileStamp(directory)
-    let program = try process.entry(named: "exe")?.linkTarget().text ?? ""
-    let settings = try directory.names().filter { $0.text.hasSuffix(".conf") }.map {
-      try FileStamp($0, in: directory)?.version.changed ?? 0
-    }
-    return PostgresServer(
-      directory: .init(
-        dataID: dataID, names: names, uid: owner.uid, gid: owner.gid, isAlone: try isOnlyMember && fillsVolume()),
-      programs: FilePath(program).removingLastComponent().string, settingsVersion: settings.reduce(0, &+))
+      try own.directory.directory(at: ["pg_tblspc"]).names().isEmpty,
+      "the server has tablespaces; move their tables into the data directory, or set 'wal: false'")
+    let owner = try FileStamp(own.directory)
+    return PostgresServer(directory: .init(dataID: id, names: names, uid: owner.uid, gid: owner.gid, version: version))
   }
 
-  /// Whether the volume holds nothing else. Hidden files, such as psql's history, links and empty directories do not
-  /// count.
-  private func fillsVolume() throws -> Bool {
-    var directory = try data.open()
-    for next in names {
-      for name in try directory.names() where name.text != next {
-        guard let entry = try directory.entry(name) else { continue }
-        let isData =
-          switch try FileStamp(entry).type {
-          case S_IFLNK: false
-          case S_IFDIR: try !entry.names().isEmpty
-          default: !name.text.hasPrefix(".")
-          }
-        if isData { return false }
-      }
-      directory = try directory.directory(at: [next])
-    }
-    return true
+  /// Adds Warren's line to the server's `postgresql.conf`, unless that is a mount. The line comes first, so that each
+  /// of the owner's settings wins.
+  package func includeSettings(in own: PostgresData) throws {
+    let name = "postgresql.conf"
+    guard try sees(name, of: own), let text = try own.contents(of: name),
+      !text.contains(PostgresSettings.primaryLine.utf8)
+    else { return }
+    try own.replace(name, with: Array(PostgresSettings.primaryLine.utf8) + text)
+    send(SIGHUP)
   }
 
-  private static func isSame(_ path: String, of process: Inode, as directory: Inode) -> Bool {
-    guard let seen = try? Inode(openat(process.descriptor, path, Inode.pathOnly | O_CLOEXEC)) else { return false }
-    return (try? FileStamp(seen).version.identity == FileStamp(directory).version.identity) == true
+  /// Whether the entry exists, and nothing is mounted over it in the container.
+  private func sees(_ name: String, of own: PostgresData) throws -> Bool {
+    let identities = try [data, own].map { try FileStamp(RawPath(name.utf8), in: $0.directory)?.version.identity }
+    return identities[0] != nil && identities[0] == identities[1]
+  }
+
+  private func path(in volume: OriginalData) throws -> [String]? {
+    let wanted = try FileStamp(data.directory).version.identity
+    let top = try volume.open()
+    var queue: [[String]] = [[]]
+    var index = 0
+    while index < min(queue.count, Self.mostDirectories) {
+      let names = queue[index]
+      index += 1
+      guard let directory = try? top.directory(at: names), try FileStamp(directory).type == S_IFDIR else { continue }
+      if try FileStamp(directory).version.identity == wanted { return names }
+      guard names.count < Self.mostDepth, try directory.entry(named: "PG_VERSION") == nil else { continue }
+      queue += try directory.names().prefix(Self.mostDirectories).map { names + [$0.text] }
+    }
+    return nil
   }
 }

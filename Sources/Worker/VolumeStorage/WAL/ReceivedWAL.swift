@@ -1,107 +1,80 @@
 import ClusterModel
 import FileCopy
 import Foundation
-import Synchronization
 import SystemPackage
 
-/// The log that one connection to one running PostgreSQL server has delivered. It has no gap and no fork, because a
-/// new connection always begins a new log. See docs/design/wal.md.
+/// The log that 0.8.0 received beside a copy, as its manifest describes it.
 ///
-///     ID/segments      the only directory that the receiver can write to
-///     ID/marks.json    its `WALMarks`
-package final class ReceivedWAL: Sendable {
-  /// The proof that a log continues a copy. It is stored in the replica's manifest.
-  package struct Continuation: Codable, Equatable, Sendable {
-    var id: String
-    package var server: PostgresServer
-    /// The segment that was being received before the copy was taken. The copy has all earlier log that it needs.
-    var firstSegment: String
-    /// A position that the same server reported after the copy was taken. The copy's pages may depend on all log up to
-    /// here, so a shorter log must not be used.
-    var leastEnd: WALPosition
+///     GROUP.replica/wal/ID/segments
+///     GROUP.replica/wal/ID/marks.json
+struct ReceivedWAL: Codable, Equatable, Sendable {
+  struct Server: Codable, Equatable, Sendable {
+    var directory: Directory
   }
 
-  private static let markWait = Duration.seconds(3)
-
-  let id: String
-  let server: PostgresServer
-  private let path: String
-  private let state: Mutex<WALMarks>
-
-  package var segmentsPath: String { "\(path)/segments" }
-  var marks: WALMarks { state.withLock { $0 } }
-  package var hasBegun: Bool { marks.received > 0 }
-
-  /// Opens a log, with the marks that were last saved.
-  init(id: String, server: PostgresServer, in parent: String) {
-    self.id = id
-    self.server = server
-    path = "\(parent)/\(id)"
-    state = Mutex(WALMarks.decoded(fromFile: "\(path)/marks.json") ?? WALMarks())
+  struct Directory: Codable, Equatable, Sendable {
+    var dataID: String
+    var names: [String]
+    /// Whether the standby group holds nothing else, so that the log brings all of it up to date.
+    var isAlone: Bool
   }
 
-  /// - Parameter time: read before the server was asked for its position.
-  package func note(serverAt position: WALPosition, askedAt time: NodeTime) {
-    state.withLock { $0.add(.init(position: position, time: time)) }
+  /// Each commit that was on the primary's disk at `time` ends at or before `position`.
+  fileprivate struct Mark: Codable {
+    var position: WALPosition
+    var time: NodeTime
   }
 
-  package func note(received position: WALPosition) { state.withLock { $0.received = position } }
+  fileprivate struct Marks: Codable {
+    var marks: [Mark]
+    var received: WALPosition
+  }
 
-  /// Saves the marks, after the log that they describe is on the disk.
-  package func save() async throws {
-    let marks = marks
-    try await BlockingExecutor.run {
-      let directory = try openSegments()
-      // pg_receivewal syncs each segment when it is complete.
-      if let last = try WALSegment.all(in: directory).last, let file = try open(last, in: directory) {
-        try withExtendedLifetime(file) { try VolumeDirectories.syncBlocking([file.path]) }
+  var id: String
+  var server: Server
+  var firstSegment: String
+  /// The copy's pages may depend on all log up to here, so a shorter log must not replace the copy's own.
+  var leastEnd: WALPosition
+}
+
+extension ReplicaDirectory {
+  private var receivedPath: String { "\(path)/wal" }
+
+  package var hasReceivedWAL: Bool { access(receivedPath, F_OK) == 0 }
+
+  /// Moves the log that 0.8.0 has received into the copy's own `pg_wal`, where any server replays it. The copy is whole
+  /// after each step.
+  package func absorbReceivedWAL() async throws {
+    guard hasReceivedWAL else { return }
+    var manifest = manifest
+    if manifest.targets == nil, let wal = manifest.copy?.wal.take(), let tree = manifest.copy?.trees.first {
+      let marks = ReceivedWAL.Marks.decoded(fromFile: "\(receivedPath)/\(wal.id)/marks.json")
+      if let marks,
+        let mark = marks.marks.last(where: { (wal.leastEnd...).contains($0.position) && $0.position <= marks.received })
+      {
+        try await BlockingExecutor.run { try link(wal, into: tree) }
+        try await VolumeDirectories.syncFileSystem(of: path)
+        manifest.token = nil
+        manifest.copy?.trees = [tree]
+        if wal.server.directory.isAlone { manifest.copy?.confirmedAt = mark.time }
       }
-      try replaceFile("\(path)/marks.json", with: JSONEncoder().encode(marks))
+      try await save(manifest)
     }
+    for name in ["replay", "wal"] { try await directories.discard("\(path)/\(name)") }
   }
 
-  func segments() throws -> [WALSegment] { try WALSegment.all(in: try openSegments()) }
-
-  /// Waits for the proof that this log continues a copy; nil if the server does not answer any more.
-  /// - Parameters:
-  ///   - firstSegment: the last segment before the copy was taken.
-  ///   - time: a moment after the copy was taken.
-  func continuation(from firstSegment: String, ofCopyBefore time: NodeTime) async throws -> Continuation? {
-    let deadline = NodeTime.now.uptime + Self.markWait
-    while NodeTime.now.uptime < deadline {
-      if let mark = marks.first(since: time), marks.received >= mark.position { break }
-      try await Task.sleep(for: .milliseconds(50))
+  private func link(_ wal: ReceivedWAL, into tree: ReplicaManifest.Tree) throws {
+    let data = "\(try directory(of: wal.server.directory.dataID, in: tree))/data"
+    unlink(CopyIndex.file(ofCopyAt: data))
+    let target = try OriginalData(ownPath: data, name: data).open().directory(
+      at: wal.server.directory.names + ["pg_wal"])
+    let source = try Inode(open(receivedPath, Inode.pathOnly | O_CLOEXEC)).directory(at: [wal.id, "segments"])
+    for segment in WALSegment.run(from: wal.firstSegment, in: try WALSegment.all(in: source)) {
+      unlinkat(target.descriptor, "new", 0)
+      try Errno.check(linkat(source.descriptor, segment.fileName, target.descriptor, "new", 0))
+      try Errno.check(renameat(target.descriptor, "new", target.descriptor, segment.name))
     }
-    return marks.first(since: time).map {
-      Continuation(id: id, server: server, firstSegment: firstSegment, leastEnd: $0.position)
-    }
-  }
-
-  /// Deletes the part of the log that a new copy has made unnecessary. Blocks.
-  func trim(to continuation: Continuation) throws {
-    state.withLock { $0.removeMarks(before: continuation.leastEnd) }
-    let directory = try openSegments()
-    for segment in try WALSegment.all(in: directory) where segment.name < continuation.firstSegment {
-      unlinkat(directory.descriptor, segment.fileName, 0)
-    }
-  }
-
-  /// Links the segments that continue a copy into its `pg_wal`, in place of the copy's own. Blocks.
-  func install(_ continuation: Continuation, in target: Inode) throws {
-    let directory = try openSegments()
-    for segment in WALSegment.run(from: continuation.firstSegment, in: try WALSegment.all(in: directory)) {
-      guard let file = try open(segment, in: directory) else { break }
-      unlinkat(target.descriptor, segment.name, 0)
-      try withExtendedLifetime(file) {
-        try Errno.check(linkat(AT_FDCWD, file.path, target.descriptor, segment.name, AT_SYMLINK_FOLLOW))
-      }
-    }
-  }
-
-  private func openSegments() throws -> Inode { try Inode(Glibc.open(segmentsPath, Inode.pathOnly | O_CLOEXEC)) }
-
-  /// Checks the type again, because the receiver may have replaced the file since it was listed.
-  private func open(_ segment: WALSegment, in directory: Inode) throws -> Inode? {
-    try directory.entry(named: segment.fileName).flatMap { try FileStamp($0).type == S_IFREG ? $0 : nil }
+    // A rename between two links of one file does nothing.
+    unlinkat(target.descriptor, "new", 0)
   }
 }

@@ -17,7 +17,7 @@ extension WALPosition {
 struct WALSegment: Sendable {
   /// Timeline, and the two halves of the segment's number: 8 hexadecimal digits each.
   let name: String
-  /// Ends in `.partial` while pg_receivewal writes the segment.
+  /// Ends in `.partial` for the last segment of a timeline, or of a log that 0.8.0 has received.
   let fileName: String
   let start: WALPosition
   let size: UInt64

@@ -138,12 +138,12 @@ package actor LeaseReconciler: NodeReconciler {
     return false
   }
 
-  /// Whether this node may run the containers that write to the plan's data.
-  package func holdsLease(_ plan: StandbyPlan) -> Bool {
-    table.leases[plan.id]?.holder.mayStart(now: stopwatch.elapsed) == true
+  /// Whether the task's data is known to be current on this node, or needs no lease.
+  package func mayRun(_ task: ClusterTask) -> Bool {
+    table.verdict(on: task, now: stopwatch.elapsed).reasonToWait == nil
   }
 
-  private func isFencedNow(_ plan: StandbyPlan) async -> Bool {
+  package func isFencedNow(_ plan: StandbyPlan) async -> Bool {
     let durable = await journal.leaseTerms(ofGroup: plan.id)
     guard isRestored, let lease = table.leases[plan.id], lease.plan.generation == plan.generation else { return false }
     var isArmed = table.leased.isSubset(of: file.saved)

@@ -7,10 +7,7 @@ struct LeaseTable {
     var plan: StandbyPlan
     var holder: LeaseHolder
 
-    func covers(_ use: LeasedData) -> Bool {
-      plan.group.members.values.contains(use.dataID)
-        || plan.volumes.contains { !$0.path.isEmpty && use.path.hasPrefix($0.path + "/") }
-    }
+    func covers(_ use: LeasedData) -> Bool { plan.covers(use) }
 
     func covers(_ task: ClusterTask) -> Bool {
       task.dataBindings.contains { covers(LeasedData(task.id, $0)) && !exempts($0, of: task) }
@@ -106,7 +103,7 @@ struct LeaseTable {
     case .lease(let group, _):
       guard let asked = round.plans[group]?.group.leaseTerms else { return }
       leases[group]?.holder.take(answer, from: role, asked: asked, askedAt: round.askedAt)
-    case .pause: break
+    case .pause, .commits: break
     case .release(let task, let data):
       guard let use = leased.first(where: { $0.task == task.rawValue && $0.dataID == data }) else { return }
       if answer == .superseded { superseded.insert(use) } else { superseded.remove(use) }

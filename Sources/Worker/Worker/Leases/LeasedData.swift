@@ -15,3 +15,10 @@ struct LeasedData: Hashable, Sendable, Codable {
     path = binding.createsSubpath ? binding.path : ""
   }
 }
+
+extension StandbyPlan {
+  func covers(_ use: LeasedData) -> Bool {
+    group.members.values.contains(use.dataID)
+      || volumes.contains { !$0.path.isEmpty && use.path.hasPrefix($0.path + "/") }
+  }
+}

@@ -16,9 +16,9 @@ struct PeerHandshake: Sendable {
     case replication
     /// The data stream of one rsync run.
     case files
-    /// The control messages of one stream of a database's log.
-    case wal
-    /// One connection of that stream to the database.
+    /// The reports of a standby server's node. 0.8.0 used 4 and 5 for another protocol.
+    case wal = 6
+    /// The connection of a standby server to its primary.
     case database
   }
 

@@ -1,6 +1,6 @@
 import NIOConcurrencyHelpers
 
-/// Runs the jobs of each standby group one at a time. A new job cancels the group's earlier preemptible jobs.
+/// Runs the jobs of each standby group one at a time. By default a new job cancels the group's earlier preemptible jobs.
 final class GroupJobs: Sendable {
   private struct Job {
     var number: Int
@@ -23,15 +23,17 @@ final class GroupJobs: Sendable {
     for job in state.withLockedValue({ $0.jobs[group] ?? [] }) where job.isPreemptible { job.cancel() }
   }
 
-  /// Cancels the group's preemptible jobs, and runs `work` when all earlier jobs have ended.
+  /// Runs `work` when all earlier jobs have ended.
+  /// - Parameter preempts: whether to cancel the earlier jobs that are preemptible.
   func run<Value: Sendable>(
-    _ group: String, isPreemptible: Bool, _ work: @escaping @Sendable () async throws -> Value
+    _ group: String, isPreemptible: Bool, preempts: Bool = true,
+    _ work: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
     let task = state.withLockedValue { state in
       state.count += 1
       let task = Task { [earlier = state.jobs[group] ?? [], number = state.count] in
         defer { remove(number, of: group) }
-        for job in earlier where job.isPreemptible { job.cancel() }
+        for job in earlier where job.isPreemptible && preempts { job.cancel() }
         for job in earlier { await job.wait() }
         try Task.checkCancellation()
         return try await work()

@@ -17,19 +17,11 @@ actor ReplicaFeeder {
     /// The size of the data at the last copy; nil until this daemon has made one.
     var sizeBytes: Int64?
     var hasLocalCopy = false
-    /// The state of the stream of the database's log; nil without one.
-    var stream: WALStreamState?
-    var server: PostgresServer?
-    /// The server's `settingsVersion` before the last copy.
-    var copiedSettings: Int?
+    /// What the node of a standby server last reported; nil while it is silent.
+    var standby: StandbyReport?
     var writers = WriterWatch()
-
-    /// Whether the log brings all that the next copy would.
-    var mayCopyRarely: Bool {
-      stream == .current && !plan.policy.keepsInterval && server?.directory.isAlone == true
-        && server?.settingsVersion == copiedSettings
-    }
-    var due: Duration { schedule.due(during: stream, mayWait: mayCopyRarely) }
+    /// The last result of `writers`.
+    var health = WriterHealth.starting
   }
 
   /// How long a sync request is retried. The standby plan may not have reached both nodes, or their tunnel is not up.
@@ -96,16 +88,27 @@ actor ReplicaFeeder {
     source.keepStandbyCopies(of: Set(plans.values.filter { !$0.isTemporary }.flatMap(\.dataIDs)))
   }
 
-  func note(_ stream: WALStreamState?, from server: PostgresServer, of group: String) {
-    groups[group]?.stream = stream
-    groups[group]?.server = server
+  /// Holds the copies back while a standby server streams, and sends one as soon as it needs a base.
+  func note(_ report: StandbyReport?, of id: String) {
+    guard var group = groups[id] else { return }
+    let old = exchange(&group.standby, with: report)
+    if report?.takesCopies == false {
+      group.status = ReplicaStatus(group: id)
+      group.status.unwritableDataIDs = groups[id]?.status.unwritableDataIDs ?? []
+      group.schedule = ReplicationSchedule()
+    } else if report?.wantsBase == true, old?.wantsBase == false, group.status.problem.isEmpty, !jobs.isBusy(id) {
+      group.schedule = ReplicationSchedule()
+    }
+    groups[id] = group
   }
+
+  func health(of id: String) -> WriterHealth { groups[id]?.health ?? .starting }
 
   /// Sends the most overdue copy, if any is due.
   func sendDueCopy() async {
-    let waiting = scheduled.filter { !jobs.isBusy($0.plan.id) }
-    guard let group = waiting.min(by: { $0.due < $1.due }),
-      group.due <= NodeTime.now.uptime
+    let waiting = scheduled.filter { !jobs.isBusy($0.plan.id) && $0.standby?.takesCopies != false }
+    guard let group = waiting.min(by: { $0.schedule.due < $1.schedule.due }),
+      group.schedule.due <= NodeTime.now.uptime
     else { return }
     let plan = group.plan
     groups[plan.id]?.verification.beginPassIfDue(now: .now)
@@ -124,7 +127,9 @@ actor ReplicaFeeder {
   }
 
   private func writers(of plan: StandbyPlan, among tasks: [ClusterTask]) -> WriterHealth {
-    groups[plan.id]?.writers.look(at: plan, among: tasks, now: NodeTime.now.date) ?? .starting
+    let health = groups[plan.id]?.writers.look(at: plan, among: tasks, now: NodeTime.now.date) ?? .starting
+    groups[plan.id]?.health = health
+    return health
   }
 
   /// Records which data is on a file system that no longer accepts writes, so that the leader can fail it over.
@@ -149,6 +154,7 @@ actor ReplicaFeeder {
       try? await jobs.run(plan.id, isPreemptible: false) { [store] in
         try await store.copies.removeIdle(of: plan.dataIDs)
       }
+      if group.standby?.takesCopies == false { continue }
       let problem = WarrenError(.resourceExhausted, "its node's disk is nearly full, so the local copy was removed")
       note(.failed, problem: problem, of: plan, start: NodeTime.now.uptime)
     }
@@ -169,7 +175,7 @@ actor ReplicaFeeder {
       // Send from a point-in-time copy, which is consistent even if a container failed to stop.
       try await withDeadline(Self.shutdownLimit) {
         _ = try await self.jobs.run(plan.id, isPreemptible: false) {
-          try await self.send(plan, .copy(maxFreeze: Self.finalFreeze), .init()) { _, _ in }
+          try await self.send(plan, .copy(maxFreeze: Self.finalFreeze), .init(isAtShutdown: true)) { _, _ in }
         }
         try await afterCopy(plan)
       }
@@ -213,14 +219,17 @@ actor ReplicaFeeder {
   private func sendSlice(_ request: ReplicaSync, _ report: @escaping FetchReport) async throws {
     let plan = try group(for: request).plan
     let options = ReplicaSender.Options(slice: slice(of: plan, bytes: Self.requestedSliceBytes))
-    try await send(plan, .copy(maxFreeze: plan.policy.maxFreeze), options, report)
+    guard try await send(plan, .copy(maxFreeze: plan.policy.maxFreeze), options, report).isStreamed else { return }
+    throw WarrenError(
+      .unimplemented,
+      "the standby is a PostgreSQL server, whose files differ from the volume's by design, so they cannot be compared; "
+        + "check the database with pg_amcheck")
   }
 
   /// The next slice of unchanged files to verify. Nil if no verification is due, or the data's size is not known yet.
   private func slice(of plan: StandbyPlan, bytes: Int64) -> Range<Double>? {
     guard let group = groups[plan.id], let size = group.sizeBytes else { return nil }
-    let interval = group.mayCopyRarely ? StandbyPolicy.intervalWithWAL : plan.policy.interval
-    return group.verification.slice(ofAbout: bytes, of: size, every: interval)
+    return group.verification.slice(ofAbout: bytes, of: size, every: plan.policy.interval)
   }
 
   private func perform(_ request: ReplicaSync, _ report: @escaping FetchReport) async throws {
@@ -269,14 +278,14 @@ actor ReplicaFeeder {
     }
     sender.options = options
     sender.writers = { await self.writers(of: plan, among: await self.listTasks()) }
-    let settings = groups[plan.id]?.server?.settingsVersion
     do {
       let outcome = try await sender.send(method)
-      groups[plan.id]?.sizeBytes = outcome.sizeBytes
-      if case .copy = method {
-        groups[plan.id]?.hasLocalCopy = true
-        groups[plan.id]?.copiedSettings = settings
+      if outcome.isStreamed {
+        note(.unreachable, problem: nil, of: plan, start: start)
+        return outcome
       }
+      groups[plan.id]?.sizeBytes = outcome.sizeBytes
+      if case .copy = method { groups[plan.id]?.hasLocalCopy = true }
       if !outcome.namesOnlyOnDisk.isEmpty { await record(in: plan) { $0.noteDifferences(outcome.namesOnlyOnDisk) } }
       if let slice = options.slice { await record(in: plan) { $0.noteEqual(slice) } }
       groups[plan.id]?.wasSentLive = method == .live || method == .stopped

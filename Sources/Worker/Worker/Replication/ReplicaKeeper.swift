@@ -7,7 +7,8 @@ import VolumeStorage
 actor ReplicaKeeper {
   private let store: ReplicaStore
   private let probe: DiskProbe?
-  private let streams: WALStreams?
+  private let databases: ReplicationReconciler.Databases?
+  private let peers: PeerChannel
   private let logger: Logger
   private let jobs = GroupJobs()
   /// The plans in which this node is the current or the former standby.
@@ -16,20 +17,63 @@ actor ReplicaKeeper {
   private var notes: [String: TransferNotes] = [:]
   /// The groups whose replica is on a file system that no longer accepts writes.
   private var unwritable: Set<String> = []
+  private var followers: [String: (follower: WALFollower, name: String, task: Task<Void, Never>)] = [:]
 
-  init(store: ReplicaStore, probe: DiskProbe?, streams: WALStreams?, logger: Logger) {
-    self.streams = streams
+  init(
+    store: ReplicaStore, probe: DiskProbe?, peers: PeerChannel, databases: ReplicationReconciler.Databases?,
+    logger: Logger
+  ) {
+    self.databases = databases
+    self.peers = peers
     self.probe = probe
     self.store = store
     self.logger = logger
   }
 
-  func follow(_ plans: [String: StandbyPlan]) {
+  /// - Parameter shares: how many database servers of either role this node has.
+  func follow(_ plans: [String: StandbyPlan], shares: Int) async {
     for (id, old) in self.plans where plans[id]?.continues(old) != true {
       jobs.preempt(id)
       notes[id] = nil
     }
-    self.plans = plans
+    let old = exchange(&self.plans, with: plans)
+    for id in plans.keys where old[id] == nil {
+      guard let directory = try? store.directory(of: id), directory.hasReceivedWAL else { continue }
+      // After a failure, the next job tries again.
+      try? await jobs.run(id, isPreemptible: false) { try await directory.absorbReceivedWAL() }
+    }
+    await followServers(plans.filter { $0.value.standbyNode == peers.node && $0.value.group.server != nil }, shares)
+  }
+
+  private func followServers(_ plans: [String: StandbyPlan], _ shares: Int) async {
+    guard let databases else { return }
+    let environment = StandbyRunner.Environment(
+      databases: databases, store: store, peers: peers, jobs: jobs, logger: logger)
+    let ended = followers.filter { plans[$0.key]?.replicaName != $0.value.name }
+    for id in ended.keys { followers.removeValue(forKey: id)?.task.cancel() }
+    for (id, plan) in plans {
+      if followers[id] == nil, let follower = try? WALFollower(plan, environment) {
+        let task = Task {
+          await ended[id]?.task.value
+          await follower.run()
+        }
+        followers[id] = (follower, plan.replicaName, task)
+      }
+      await followers[id]?.follower.follow(plan, shares: shares)
+    }
+  }
+
+  /// Lets the primaries of this node's standby servers go on alone.
+  func expectStop() async {
+    await withDiscardingTaskGroup { group in
+      for entry in followers.values { group.addTask { await entry.follower.expectStop() } }
+    }
+  }
+
+  func stopServers() async {
+    let tasks = exchange(&followers, with: [:]).values.map(\.task)
+    for task in tasks { task.cancel() }
+    for task in tasks { await task.value }
   }
 
   func statuses() async -> [ReplicaStatus] {
@@ -37,13 +81,15 @@ actor ReplicaKeeper {
     for (id, plan) in plans {
       var status = ReplicaStatus(group: id)
       if unwritable.contains(id) || probe?.isOwnDiskSuspect == true { status.unwritableDataIDs = plan.dataIDs }
-      status.replica = try? directory(of: id).replica(at: .now)
+      let follower = followers[id]?.follower
+      status.replica = try? await store.directory(of: id).replica(
+        at: .now, streamedUntil: follower?.runner.streamedUntil)
       // Such a replica only records that the primary has confirmed its fence. The data itself is never behind.
       if plan.volumes.needNoCopy {
         status.replica?.age = .zero
         status.replica?.isAgeEstimated = false
       }
-      if let problem = await streams?.problem(of: id, status.replica) {
+      if let problem = await follower?.problem {
         status.walProblem = problem.text
         status.walDetail = problem.detail
       }
@@ -58,37 +104,14 @@ actor ReplicaKeeper {
     unwritable = found
   }
 
-  /// See `ReplicaOperations.replayWAL`. The log is kept for another attempt if the replay was only interrupted.
-  func replayWAL(of group: String) async throws -> ReplicaStatus {
-    guard let streams, plans[group]?.isPromoting == true else {
-      throw WarrenError(.unavailable, "the standby's node does not know of the failover yet; try again")
-    }
-    await streams.stop(group)
-    return try await jobs.run(group, isPreemptible: false) { [store, logger] in
-      let directory = try store.directory(of: group)
-      let start = NodeTime.now.uptime
-      var status = ReplicaStatus(group: group)
-      do {
-        status.replica = try await directory.replayWAL { try await streams.recovery.run($0, on: $1) }
-        logger.notice("wal.replayed", metadata: ["group": "\(group)", "took": "\(NodeTime.now.uptime - start)"])
-      } catch  where !Task.isCancelled && (error as? WarrenError)?.code != .unavailable {
-        let problem = error as? WALProblem ?? WALProblem(text: store.explain(error).message)
-        status.walProblem = problem.text
-        status.walDetail = problem.detail
-        logger.error("wal.not-replayed", metadata: ["group": "\(group)", "error": "\(problem.text) \(problem.detail)"])
-        try await directory.dropWAL(toTrash: true)
-      }
-      return status
-    }
-  }
-
   func promote(_ promotion: ReplicaPromotion) async throws -> Replica {
-    await streams?.stop(promotion.group)
     // A volume that was never copied may be promoted empty only in a failover without the primary, because then the
     // user has already accepted the data loss.
     let allowsEmpty = plans[promotion.group]?.isPromoting == true
-    let replica = try await jobs.run(promotion.group, isPreemptible: false) { [store] in
-      try await store.directory(of: promotion.group).promote(promotion, allowsEmpty: allowsEmpty, now: .now)
+    let follower = plans[promotion.group]?.epoch == promotion.epoch ? followers[promotion.group]?.follower : nil
+    let replica = try await jobs.run(promotion.group, isPreemptible: false) { [self] in
+      try await follower?.runner.promote()
+      return try await plainDirectory(of: promotion.group).promote(promotion, allowsEmpty: allowsEmpty, now: .now)
     }
     logger.notice("replica.promoted", metadata: ["group": "\(promotion.group)", "age": "\(replica.age)"])
     return replica
@@ -111,7 +134,10 @@ actor ReplicaKeeper {
       guard let directory = try? store.directory(of: id), let size = directory.doubledBytes,
         store.isShort(withCopyOf: size, extraBytes: extraBytes)
       else { continue }
-      try? await jobs.run(id, isPreemptible: false) { try await directory.removeSecondTree() }
+      try? await jobs.run(id, isPreemptible: false) {
+        if !directory.keepsServerWithoutSecondTree { _ = try await self.plainDirectory(of: id) }
+        try await directory.removeSecondTree()
+      }
       logger.warning("replica.second-tree-removed", metadata: ["group": "\(id)"])
     }
   }
@@ -125,7 +151,9 @@ actor ReplicaKeeper {
         let begin = try await link.receive()
         // Check the sender before `jobs.run`, so that a former primary cannot cancel the current primary's transfer.
         _ = try await plan(of: group, admitting: begin, from: sender)
-        try await jobs.run(group, isPreemptible: true) { try await self.receive(group, begin, from: sender, link) }
+        if try await wantsCopy(of: group, link) {
+          try await jobs.run(group, isPreemptible: true) { try await self.receive(group, begin, from: sender, link) }
+        }
       } catch {
         let error = store.explain(error)
         answer = .failed(code: error.code.rawValue, message: error.message)
@@ -137,8 +165,7 @@ actor ReplicaKeeper {
 
   private func retire(_ group: String) async throws {
     guard plans[group] == nil else { return }
-    await streams?.stop(group)
-    try await store.directory(of: group).retire(now: .now)
+    try await plainDirectory(of: group).retire(now: .now)
     logger.info("replica.retired", metadata: ["group": "\(group)"])
   }
 
@@ -149,24 +176,28 @@ actor ReplicaKeeper {
     let (arrivals, sink) = AsyncStream.makeStream(of: PeerConnection.self, bufferingPolicy: .bufferingNewest(4))
     connections[group] = sink
     defer { connections[group] = nil }
-    var directory = try directory(of: group)
+    var directory = try await plainDirectory(of: group)
     // Take the notes out, and store them again only on success. After a failed transfer they may not match the files.
     directory.notes = notes.removeValue(forKey: group) ?? TransferNotes()
-    do {
-      try await ReplicaReceiver(plan: plan, directory: directory, link: link, connections: arrivals).run()
-      if plans[group]?.continues(plan) == true { notes[group] = directory.notes }
-      // Make the second tree now and not with the next transfer, so that a replay need not wait for it.
-      if directory.continuesLiveWAL { _ = try await directory.begin(epoch: plan.epoch, keepsCopy: true, now: .now) }
-    } catch  where store.explain(error).code == .resourceExhausted {
-      // The log may take the room that the copy needs. Its primary is alive, and still has those commits.
-      await streams?.stop(group)
-      try await directory.dropWAL(toTrash: false)
-      throw error
-    }
+    try await ReplicaReceiver(plan: plan, directory: directory, link: link, connections: arrivals).run()
+    if plans[group]?.continues(plan) == true { notes[group] = directory.notes }
   }
 
-  private func directory(of group: String) throws -> ReplicaDirectory {
-    try streams?.directory(of: group) ?? store.directory(of: group)
+  private func wantsCopy(of group: String, _ link: ReplicationLink) async throws -> Bool {
+    guard let follower = followers[group]?.follower, await !follower.takesCopies else { return true }
+    return try await follower.runner.decline(over: link)
+  }
+
+  /// The group's replica, once no standby server has its tree. Call this in a job.
+  private func plainDirectory(of group: String) async throws -> ReplicaDirectory {
+    let directory = try store.directory(of: group)
+    try await directory.absorbReceivedWAL()
+    try await followers[group]?.follower.runner.endServer()
+    if directory.server != nil {
+      if let databases { try await StandbyContainer(of: group, databases).remove() }
+      try await directory.endServer()
+    }
+    return directory
   }
 
   private func plan(of group: String, admitting begin: ReplicationMessage, from sender: NodeID) throws -> StandbyPlan {

@@ -24,14 +24,9 @@ struct ReplicaReceiver: Sendable {
     // appears newer than it is, whatever the primary's clock says.
     let moment = NodeTime.now
     let hasSpare = directory.hasSpare
-    let walStart = directory.walStart
     try await link.send(.ready(token: token, checks: true, isUrgent: ThreadPriority.isUrgent))
-    // The primary sends its next message after it has taken its copy.
-    var takenBy: NodeTime?
     while true {
-      let message = try await link.receive()
-      takenBy = takenBy ?? .now
-      switch message {
+      switch try await link.receive() {
       case .volume(let id, let sizeBytes): try await receive(try member(id), sizeBytes: sizeBytes)
       case .check(let id, let request, let isUnchanged):
         let list = try await directory.digests(
@@ -40,10 +35,8 @@ struct ReplicaReceiver: Sendable {
         continue
       case .syncBase(let id, let base): try await directory.setSyncBase(base, of: try member(id).dataID)
       case .commit(let sizes, let identities, let isFenced, let token, let writers):
-        let contents = sizes.map { self.contents($0, identities, isFenced: isFenced) }
-        let wal = try await walStart?.continuation(ofCopyBefore: takenBy ?? .now)
-        return try await directory.commit(
-          contents, token: token, moment: moment, wal: wal, writers: writers ?? .healthy)
+        let contents = sizes.map { plan.contents(sizes: $0, identities: identities, isFenced: isFenced) }
+        return try await directory.commit(contents, token: token, moment: moment, writers: writers ?? .healthy)
       default: throw ReplicationMessage.unexpected
       }
       try await link.send(.done)
@@ -53,18 +46,6 @@ struct ReplicaReceiver: Sendable {
   private func member(_ id: String) throws -> ClusterVolume {
     if let volume = plan.volumes.first(where: { $0.dataID == id }) { return volume }
     throw ReplicationMessage.unexpected
-  }
-
-  private func contents(_ sizes: [String: Int64], _ identities: [String: String], isFenced: Bool) -> ReplicaContents {
-    var contents = ReplicaContents(epoch: plan.epoch, generation: plan.generation)
-    contents.isFenced = isFenced
-    contents.isTemporary = plan.isTemporary
-    for volume in plan.volumes {
-      let baseName = volume.hostPath?.split(separator: "/").last.map(String.init) ?? "data"
-      contents.members[volume.dataID] = .init(name: volume.name, baseName: baseName, sizeBytes: sizes[volume.dataID])
-      contents.members[volume.dataID]?.identity = identities[volume.dataID]
-    }
-    return contents
   }
 
   private func receive(_ volume: ClusterVolume, sizeBytes: Int64) async throws {

@@ -22,6 +22,8 @@ struct ReplicaSender: Sendable {
     var sizeBytes: Int64 = 0
     /// See `ReplicaCheck.Difference`.
     var namesOnlyOnDisk: [String] = []
+    /// Whether no copy was sent, because a standby server has the data.
+    var isStreamed = false
   }
 
   /// Thrown if the point-in-time copy would need a longer freeze or more disk space. No data was sent.
@@ -36,6 +38,8 @@ struct ReplicaSender: Sendable {
     var isIdle = false
     /// Whether this is the final transfer, which runs after the containers that write to the data have stopped.
     var isFinal = false
+    /// Whether the machine is shutting down. Like a final transfer, this one must leave the standby with everything.
+    var isAtShutdown = false
   }
 
   /// The state of one copy, once the receiver has answered `begin`.
@@ -64,7 +68,13 @@ struct ReplicaSender: Sendable {
     try Rsync.requireProgram()
     return try await ReplicationLink.run(over: try await connect(for: .replication)) { link in
       let isFenced = plan.isTemporary ? false : await isFenced(plan)
-      let answer = try await link.ask(.begin(epoch: plan.epoch, generation: plan.generation, dataIDs: plan.dataIDs))
+      var answer = try await link.ask(.begin(epoch: plan.epoch, generation: plan.generation, dataIDs: plan.dataIDs))
+      if case .streams(let tail) = answer {
+        let streamed = Outcome(isFenced: isFenced, isStreamed: true)
+        guard options.isFinal || options.isAtShutdown else { return streamed }
+        if let tail, try await finishStream(at: tail, isFenced: isFenced, link) { return streamed }
+        answer = try await link.ask(.copyAnyway)
+      }
       guard case .ready(let token, let checks, let isUrgent) = answer else { throw ReplicationMessage.unexpected }
       guard checks == true else {
         throw WarrenError(.unimplemented, "the standby's node is too old to verify a copy; upgrade Warren there")
@@ -78,6 +88,23 @@ struct ReplicaSender: Sendable {
         return try await withCopy(of: originals, maxFreeze: maxFreeze) { try await send($0, method, session) }
       }
     }
+  }
+
+  /// Sends the files of a stopped database that are not in its log.
+  /// - Returns: false if the standby server lacks some of that log.
+  private func finishStream(at tail: StandbyTail, isFenced: Bool, _ link: ReplicationLink) async throws -> Bool {
+    guard plan.volumes.count == 1, let volume = try await locate()[tail.directory.dataID] else { return false }
+    let found = try? await onOwnThread { () -> (UnloggedFiles, [UnloggedFiles.Entry])? in
+      guard try tail.history(in: volume) == .same else { return nil }
+      let files = UnloggedFiles(of: try PostgresData(tail.directory, in: volume))
+      return (files, try files.all())
+    }
+    guard let (files, entries) = found else { return false }
+    for batch in UnloggedFiles.batches(of: entries) {
+      try await link.tell(.carry(try await onOwnThread { try batch.map { try files.read($0.entry, at: $0.offset) } }))
+    }
+    try await link.tell(.finish(isFenced: isFenced))
+    return true
   }
 
   private func connect(for purpose: PeerHandshake.Purpose) async throws -> PeerConnection {

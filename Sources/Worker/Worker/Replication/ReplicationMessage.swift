@@ -27,14 +27,16 @@ enum ReplicationMessage: Codable, Sendable {
   case commit(
     sizes: [String: Int64]?, identities: [String: String], isFenced: Bool, token: UInt64, writers: WriterHealth?)
   case done
-  /// On a connection of its own, the standby's node asks for a stream of the database's log. The answer is `server`
-  /// or `noStream`. It then repeats `stream`, which is answered with `done` or `noStream`.
-  case beginStream(epoch: UInt64)
-  /// `ticket` must be the first frame on each connection to the database.
-  case server(PostgresServer, ticket: String)
-  case stream(WALStreamState)
-  /// `problem` is empty if no container writes to the data.
-  case noStream(problem: String)
+  /// The answer to `begin` while a standby server has the tree. The tail is nil until that server has streamed. Only a
+  /// last transfer goes on: with `carry` and `finish` if the tail is the primary's own, and otherwise with `copyAnyway`,
+  /// which is answered with `ready`.
+  case streams(StandbyTail?)
+  case carry([DataFile])
+  case finish(isFenced: Bool)
+  case copyAnyway
+  /// On a connection of its own, the node of a standby server repeats `standby`, which is answered with `primary`.
+  case standby(StandbyReport)
+  case primary(PrimaryReport)
   /// Sent by the receiver in place of any answer.
   case failed(code: String, message: String)
 

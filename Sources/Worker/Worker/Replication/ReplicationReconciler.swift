@@ -1,4 +1,5 @@
 package import ClusterModel
+import Foundation
 package import Logging
 import NIOConcurrencyHelpers
 import VolumeStorage
@@ -9,20 +10,29 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   private static let tick = Duration.milliseconds(500)
   private static let diskCheckInterval = Duration.seconds(2)
 
-  /// What a node needs to stream the logs of databases.
+  /// What a node needs for standby servers of PostgreSQL, in either role.
   package struct Databases: Sendable {
-    fileprivate var source: WALSource
-    fileprivate var containers: PostgresContainers
+    let copies: DataCopier
+    let runtime: ContainerdRuntime
+    let secrets: SecretReconciler
+    let runDirectory: String
+    let askLeader: LeaseReconciler.AskLeader
+    let isFenced: @Sendable (StandbyPlan) async -> Bool
+    let mayRun: @Sendable (ClusterTask) async -> Bool
 
-    /// - Parameters:
-    ///   - runDirectory: a directory under /run that nothing else uses.
-    ///   - holdsLease: whether this node may run the containers that write to a plan's data.
+    /// - Parameter runDirectory: a directory under /run that nothing else uses. It is emptied.
     package init(
-      copies: DataCopier, runtime: ContainerdRuntime, runDirectory: String,
-      holdsLease: @escaping @Sendable (StandbyPlan) async -> Bool
+      copies: DataCopier, runtime: ContainerdRuntime, secrets: SecretReconciler, leases: LeaseReconciler,
+      runDirectory: String, askLeader: @escaping LeaseReconciler.AskLeader
     ) {
-      source = WALSource(copies: copies, holdsLease: holdsLease)
-      containers = PostgresContainers(runtime: runtime, directory: runDirectory)
+      self.copies = copies
+      self.runtime = runtime
+      self.secrets = secrets
+      self.runDirectory = runDirectory
+      self.askLeader = askLeader
+      isFenced = { await leases.isFencedNow($0) }
+      mayRun = { await leases.mayRun($0) }
+      try? FileManager.default.removeItem(atPath: runDirectory)
     }
   }
 
@@ -35,7 +45,6 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   private let feeder: ReplicaFeeder
   private let keeper: ReplicaKeeper
   private let walSource: WALSource?
-  private let walStreams: WALStreams?
   private let giveBack: @Sendable (StandbyPlan) async throws -> Void
   private let wakeUps = ChangeSignal()
   private let cleanUps = ChangeSignal()
@@ -61,14 +70,13 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     isFenced: @escaping @Sendable (StandbyPlan) async -> Bool
   ) {
     let store = ReplicaStore(directories: volumes.mounter.directories, copies: volumes.copies)
-    walSource = databases?.source
-    walStreams = databases.map { WALStreams(store: store, peers: peers, containers: $0.containers, logger: logger) }
-    let keeper = ReplicaKeeper(store: store, probe: probe, streams: walStreams, logger: logger)
+    let keeper = ReplicaKeeper(store: store, probe: probe, peers: peers, databases: databases, logger: logger)
     let listTasks = NIOLockedValueBox<ListTasks>({ [] })
     let tasks: ListTasks = { await listTasks.withLockedValue { $0 }() }
     let feeder = ReplicaFeeder(source: source, store: store, logger: logger, listTasks: tasks) {
       ReplicaSender(plan: $0, peers: peers, source: source, store: store, isFenced: isFenced, report: $1)
     }
+    walSource = databases.map { WALSource($0, writers: { await feeder.health(of: $0.id) }, logger: logger) }
     node = peers.node
     self.peers = peers
     self.listTasks = listTasks
@@ -78,11 +86,13 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     self.giveBack = giveBack
     peers.serve(.replication) { try await keeper.serve($0, from: $1, $2) }
     peers.serve(.files) { group, _, connection in await keeper.accept(connection, for: group) }
-    guard let source = databases?.source else { return }
+    guard let source = walSource else { return }
     peers.serve(.wal) { group, node, connection in
-      try await source.serve(group, from: node, connection) { await feeder.note($0, from: $1, of: group) }
+      try await source.serve(group, from: node, connection) { await feeder.note($0, of: group) }
     }
-    peers.serve(.database) { _, node, connection in try await source.relay(connection, from: node) }
+    peers.serve(.database) { group, node, connection in
+      try await source.primary(of: group, for: node)?.relay(connection)
+    }
   }
 
   /// Sets where the states of the node's tasks come from. The agent, which has them, is made after its reconcilers.
@@ -91,10 +101,11 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   package func take(_ state: Assignment) async {
     guard state.isComplete || !state.standbys.isEmpty else { return }
     state.apply(\.standbys, to: &plans) { $0 }
-    await keeper.follow(plans.filter { [$0.value.standbyNode, $0.value.group.formerStandby].contains(node) })
+    let servers = plans.filter { $0.value.group.server != nil }
+    let copies = plans.filter { [$0.value.standbyNode, $0.value.group.formerStandby].contains(node) }
+    await keeper.follow(copies, shares: servers.count)
     await feeder.follow(plans.filter { $0.value.primary == node })
-    await walSource?.follow(plans.filter { $0.value.primary == node })
-    await walStreams?.follow(plans.filter { $0.value.standbyNode == node })
+    await walSource?.follow(servers.filter { $0.value.primary == node }, shares: servers.count)
     if state.isComplete { hasAllPlans = true }
     wakeUps.send()
     cleanUps.send()
@@ -103,20 +114,41 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   package func run() async {
     await withDiscardingTaskGroup { group in
       group.addTask { for await _ in self.cleanUps.stream { await self.cleanUp() } }
+      group.addTask { await self.walSource?.run() }
       for await _ in wakeUps.stream {
         while !plans.isEmpty, (try? await ContinuousClock().tick(every: Self.tick)) != nil {
           group.addTask { await self.feeder.sendDueCopy() }
           group.addTask { await self.watchDisks() }
-          await walStreams?.startDue()
         }
       }
     }
-    await walStreams?.stopAll()
+    await keeper.stopServers()
   }
 
-  package func transition(_ container: TaskContainer, to stage: ContainerStage) async {
-    if stage == .stopping { await walSource?.expectStop(of: container.id) }
+  package func restore(_ running: [AdoptedContainer]) async -> Set<String> {
+    for adopted in running { await walSource?.adopt(adopted.container) }
+    return []
   }
+
+  package nonisolated func prepare(
+    _ request: ContainerRequest, create: CreateContainer
+  ) async throws -> CreatedContainer {
+    let created = try await create(request.inputs)
+    var container = request.container
+    container.task.status.take(created)
+    try await walSource?.prepare(container)
+    return created
+  }
+
+  package func release(_ containerID: String) async { await walSource?.release(containerID) }
+
+  package func expectStop() async {
+    async let primaries: Void? = walSource?.expectStop()
+    await keeper.expectStop()
+    await primaries
+  }
+
+  package func expectShutdown() async { await keeper.expectStop() }
 
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async { cleanUps.send() }
 
@@ -134,16 +166,15 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
 
   package func listReplicas() async -> [ReplicaStatus] {
     var sent = await feeder.statuses
-    for index in sent.indices { sent[index].roundTrip = plans[sent[index].group]?.standbyNode.flatMap(peers.roundTrip) }
+    for index in sent.indices {
+      sent[index].roundTrip = plans[sent[index].group]?.standbyNode.flatMap(peers.roundTrip)
+      await walSource?.describe(&sent[index])
+    }
     return sent + (await keeper.statuses())
   }
 
   package func syncReplica(_ sync: ReplicaSync, report: @escaping FetchReport) async throws {
     do { try await feeder.sync(sync, report: report) } catch { throw store.explainCopy(error) }
-  }
-
-  package func replayWAL(ofGroup group: String) async throws -> ReplicaStatus {
-    do { return try await keeper.replayWAL(of: group) } catch { throw store.explain(error) }
   }
 
   package func promoteReplica(_ promotion: ReplicaPromotion) async throws -> Replica {

@@ -21,10 +21,24 @@ extension StandbyPlan {
     policy != old.policy || volumes.map(\.hasData) != old.volumes.map(\.hasData)
   }
 
-  var streamsWAL: Bool { policy.streamsWAL && !isTemporary && !volumes.needNoCopy }
+  /// Describes a copy that was made under this plan.
+  /// - Parameter sizes: by data id.
+  func contents(sizes: [String: Int64], identities: [String: String] = [:], isFenced: Bool = false) -> ReplicaContents {
+    var contents = ReplicaContents(epoch: epoch, generation: generation)
+    contents.isFenced = isFenced
+    contents.isTemporary = isTemporary
+    for volume in volumes {
+      let baseName = volume.hostPath?.split(separator: "/").last.map(String.init) ?? "data"
+      contents.members[volume.dataID] = .init(name: volume.name, baseName: baseName, sizeBytes: sizes[volume.dataID])
+      contents.members[volume.dataID]?.identity = identities[volume.dataID]
+    }
+    return contents
+  }
 
-  /// Whether a stream of the database's log that began under the `old` plan may continue under this plan.
-  func continuesStream(of old: StandbyPlan) -> Bool { streamsWAL && replicaName == old.replicaName }
+  /// Whether the copy is of this epoch, and of exactly this plan's data.
+  func describes(_ contents: ReplicaContents) -> Bool {
+    contents.epoch == epoch && Set(contents.members.keys) == dataIDs
+  }
 
   /// Whether a transfer that began under the `old` plan may continue under this plan.
   func continues(_ old: StandbyPlan) -> Bool {

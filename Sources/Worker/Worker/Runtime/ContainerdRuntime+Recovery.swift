@@ -44,7 +44,7 @@ extension ContainerdRuntime {
   }
 
   private func ours() async throws -> [ContainerInfo] {
-    try await containerStore.list().filter { isOurs($0) && !isTool($0.id) }
+    try await containerStore.list().filter { isOurs($0) && !isStandby($0.id) }
   }
 
   private func isOurs(_ info: ContainerInfo) -> Bool { isOurs(labels: info.labels) }
@@ -68,7 +68,8 @@ extension ContainerdRuntime {
     let keptFiles = try await containerStore.keptFiles()
     let kept = await wanted()
     try await images.removeLeftovers()
-    for container in found where isOurs(container) && !kept.containers.contains(container.id) && !isTool(container.id) {
+    for container in found
+    where isOurs(container) && !kept.containers.contains(container.id) && !isStandby(container.id) {
       await removeOrphan(container.id)
     }
     // Also remove containers that this machine created under an earlier node id, recognized by their logs in this data
@@ -82,7 +83,7 @@ extension ContainerdRuntime {
     }
     // Remove only cgroups that have no container. Other programs' containers are in `found` too, and keep theirs.
     for id in grouped.subtracting(found.map(\.id)).subtracting(kept.containers)
-    where !isTool(id) && containerStore.removeEmptyCgroups(id) {
+    where !isStandby(id) && containerStore.removeEmptyCgroups(id) {
       logger.info("container.removed-cgroup", metadata: ["container": "\(id)"])
     }
     let wantedFiles = Set(kept.tasks.union(kept.inherited).map(Self.keptFiles))

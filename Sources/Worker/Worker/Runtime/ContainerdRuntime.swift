@@ -43,8 +43,8 @@ package struct ContainerdRuntime: ContainerRuntime {
   /// The directories that images are known to lack, as `DIGEST PATH`. Looking for one costs a snapshot, and is repeated
   /// at each start while its volume is empty.
   let missingDirectories = NIOLockedValueBox<Set<String>>([])
-  /// The ids of the `ToolContainer`s that are in use.
-  let tools = NIOLockedValueBox<Set<String>>([])
+  /// The ids of the standby servers' containers that this daemon has started.
+  let standbys = NIOLockedValueBox<Set<String>>([])
   /// Limits how many health check commands start at once. Each start runs runc, and hundreds of them would starve
   /// containerd.
   let checkStarts = Gate(limit: 4)
@@ -171,15 +171,17 @@ package struct ContainerdRuntime: ContainerRuntime {
     attachments.remove(containerID)
   }
 
-  package func lastLines(of task: TaskID) async -> [String] {
+  package func lastLines(of task: TaskID) async -> [String] { await lastLines(in: logDirectory(task)) }
+
+  func lastLines(in directory: String) async -> [String] {
     var lines: [String] = []
     do {
-      for try await line in LogReader(directory: logDirectory(task)).lines(LogQuery(tail: ExitStatus.mostLastLines)) {
+      for try await line in LogReader(directory: directory).lines(LogQuery(tail: ExitStatus.mostLastLines)) {
         lines.append(
           ProbeOutcome.line(String(decoding: line.bytes, as: UTF8.self)).clipped(toBytes: ExitStatus.longestLastLine))
       }
     } catch {
-      logger.debug("log.unreadable", metadata: ["task": "\(task)", "error": "\(error)"])
+      logger.debug("log.unreadable", metadata: ["directory": "\(directory)", "error": "\(error)"])
     }
     return lines
   }

@@ -50,6 +50,8 @@ package actor SecretReconciler: NodeReconciler {
     }
   }
 
+  func waitForSecrets(of task: ClusterTask) async throws { _ = try await values(for: task) { _ in } }
+
   private func values(for task: ClusterTask, progress: @Sendable (String) -> Void) async throws -> [SecretValue.ID:
     [UInt8]]
   {

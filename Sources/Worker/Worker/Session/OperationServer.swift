@@ -115,9 +115,8 @@ struct OperationServer: Sendable {
       for status in statuses { try await writer.write(.with { $0.replicaStatus = status.wire }) }
     case .syncReplica(let sync):
       try await replicas().syncReplica(ReplicaSync(wire: sync), report: Self.progress(to: writer))
-    case .replayWal(let group):
-      let status = try await replicas().replayWAL(ofGroup: group)
-      try await writer.write(.with { $0.replicaStatus = status.wire })
+    case .replayWal:
+      throw WarrenError(.unimplemented, "this node has no log to replay; upgrade Warren on the managers")
     case .promoteReplica(let promotion):
       let replica = try await replicas().promoteReplica(ReplicaPromotion(wire: promotion))
       try await writer.write(.with { $0.promoted = replica.wire })

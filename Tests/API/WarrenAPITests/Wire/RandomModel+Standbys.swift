@@ -9,8 +9,7 @@ extension RandomModel {
     value.maxLoss = duration()
     value.maxFreeze = duration()
     value.bandwidth = pick([nil, 1 << 20])
-    value.streamsWAL = bool()
-    value.keepsInterval = value.streamsWAL && bool()
+    value.wal = pick(StandbyPolicy.WAL.allCases)
     return value
   }
 
@@ -38,6 +37,8 @@ extension RandomModel {
     value.stoppedDaemon = optional { $0.time() }
     value.hasAwaitedReboot = bool()
     value.soundCopy = optional { $0.time() }
+    value.server = optional { StandbyServer(serviceName: $0.text(), slot: $0.pick([1, 2]), spec: $0.taskSpec()) }
+    value.commits = optional { CommitState(generation: $0.uint64(), counter: $0.uint64(), isInSync: $0.bool()) }
     value.unknown = unknown()
     return value
   }

@@ -70,31 +70,65 @@ import WarrenProto
     }
   }
 
-  @Test(arguments: ["revoke", "replay", "promote"]) func aStreamedLogIsReplayedBeforeThePromotion(
-    newLeaderAt call: String
-  )
-    async throws
-  {
+  @Test(arguments: ["revoke", "replay", "promote"])
+  func thePreviousReleaseReplaysItsLogBeforeThePromotion(newLeaderAt call: String) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby()
+      try await downgradeStandby(in: fixture)
       fixture.disks.change { $0.replicas["g"]?.replica.walAge = .seconds(60) }
       try await fixture.setDown("n1")
       let operation = try await fixture.finish(try await fixture.startFailover(), changingLeaderAt: call)
       #expect(operation.state == .succeeded)
-      #expect(operation.findings.count { $0.text.contains("log was replayed") } == 1)
+      #expect(fixture.disks.state.withLockedValue { $0.replicas["g"]?.replica.walAge } == nil)
+    }
+  }
+
+  private func downgradeStandby(in fixture: VolumeFixture) async throws {
+    try await fixture.store.update {
+      var node = try #require($0.view.node("n2"))
+      node.description.featureLevel = .previous
+      try $0.put(node)
+    }
+  }
+
+  /// The primary may store "out of sync" on the standby's node until that node learns of the promotion.
+  @Test(arguments: [true, false]) func aFailoverLosesNothingOnlyIfTheStandbyIsStillInSync(staysInSync: Bool)
+    async throws
+  {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby()
+      let state = CommitState(generation: 1, counter: 5, isInSync: true)
+      try await fixture.store.update {
+        var group = try #require($0.view.standbyGroups["g"])
+        group.policy = StandbyPolicy()
+        group.server = StandbyServer(serviceName: "db", slot: 1, spec: TaskSpec(container: .init(image: "postgres")))
+        group.commits = state
+        try $0.put(group)
+      }
+      fixture.disks.change {
+        $0.replicas["g"]?.replica.isFenced = true
+        $0.replicas["g"]?.replica.commits = state
+      }
+      try await fixture.setDown("n1")
+      let operation = try await fixture.finish(try await fixture.startFailover(), holding: "revoke") {
+        fixture.disks.change { $0.replicas["g"]?.replica.commits?.isInSync = staysInSync }
+      }
+      #expect(operation.failover?.isLossless == true && operation.state == (staysInSync ? .succeeded : .failed))
+      #expect(fixture.group?.primary == (staysInSync ? "n2" : "n1") && fixture.group?.lastFailover?.dataTime == nil)
     }
   }
 
   @Test func aFailedReplayAsksAgainBeforeItLosesMore() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby()
+      try await downgradeStandby(in: fixture)
       fixture.disks.change {
         $0.replicas["g"]?.replica.walAge = .seconds(60)
         $0.replicas["g"]?.ageWithoutWAL = .seconds(600)
       }
       try await fixture.setDown("n1")
       let operation = try await fixture.finish(try await fixture.startFailover(), holding: "revoke") {}
-      #expect(operation.state == .failed && operation.findings.contains { $0.text.contains("log was given up") })
+      #expect(operation.state == .failed)
       #expect(try fixture.place() == "n1: newer rows")
       #expect(try await fixture.previewFailover().age.seconds == 600)
     }

@@ -39,18 +39,11 @@ struct FakeReplicas: ReplicaOperations {
     }
   }
 
-  func replayWAL(ofGroup group: String) async throws -> ReplicaStatus {
+  func replayWAL(ofGroup group: String) async throws {
     try await disks.begin("replay", on: node)
-    return disks.state.withLockedValue { state in
-      var status = ReplicaStatus(group: group)
+    disks.state.withLockedValue { state in
       state.replicas[group]?.replica.walAge = nil
-      if let age = state.replicas[group]?.ageWithoutWAL {
-        state.replicas[group]?.replica.age = age
-        status.walProblem = "the recovery failed"
-      } else {
-        status.replica = state.replicas[group]?.replica
-      }
-      return status
+      if let age = state.replicas[group]?.ageWithoutWAL { state.replicas[group]?.replica.age = age }
     }
   }
 

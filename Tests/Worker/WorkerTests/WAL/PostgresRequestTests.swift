@@ -11,8 +11,7 @@ import Testing
   }
 
   @Test(arguments: [
-    "IDENTIFY_SYSTEM", "IDENTIFY_SYSTEM;", "SHOW wal_segment_size", "TIMELINE_HISTORY 2",
-    "START_REPLICATION 1/A000000 TIMELINE 1",
+    "IDENTIFY_SYSTEM", "TIMELINE_HISTORY 2", "START_REPLICATION 1/A000000 TIMELINE 1",
   ]) func aRequestForTheLogIsAdmitted(text: String) {
     #expect(query(text).onlyReadsLog)
   }
@@ -25,9 +24,9 @@ import Testing
     #expect(!query(text).onlyReadsLog)
   }
 
-  @Test func aStatusUpdateCannotConfirmACommit() {
-    #expect(status(written: 7).onlyReadsLog && status(written: 7).writtenPosition == 7)
-    #expect(!status(written: 7, flushed: 7).onlyReadsLog && !status(written: 7, applied: 7).onlyReadsLog)
+  @Test func aStatusUpdateHasTheFlushedAndTheReplayedPosition() {
+    let update = status(written: 9, flushed: 8, applied: 7)
+    #expect(update.onlyReadsLog && update.positions?.flushed == 8 && update.positions?.replayed == 7)
   }
 
   @Test func feedbackThatHoldsBackVacuumAndOtherMessagesAreRefused() {
@@ -36,8 +35,8 @@ import Testing
   }
 
   @Test func aUsersNameCannotAddAParameterToTheStartupMessage() {
-    let body = PostgresRequest.startup(user: "a\0replication\0database").body.dropFirst(4)
+    let body = PostgresRequest.startup(user: "a\0replication\0database", as: "warren").body.dropFirst(4)
     let words = body.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
-    #expect(words == ["user", "a", "replication", "true", "application_name", "warren"])
+    #expect(words == ["user", "a", "application_name", "warren", "replication", "true"])
   }
 }
