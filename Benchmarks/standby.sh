@@ -6,8 +6,8 @@
 #   reads     how often one copy reads a file of MIB that keeps changing, on both nodes
 #   limit     the freeze for that file on a node with MEMORY_MIB of memory (default: 1024); only if it is named
 #   failover  the time from a power cut until PostgreSQL answers on another node
-#   wal       pgbench with a bare pg_receivewal, a plain standby and a streamed log, each standby over whole periods;
-#             then a power cut at the end of a period
+#   wal       PostgreSQL with a standby server: pgbench beside a synchronous replica that is set up by hand, and the
+#             time without a commit in a switchover, a reboot and a power cut, beside Patroni in its synchronous mode
 # With FILE_SYSTEM=xfs or ext4, the volumes are on loop devices with that file system.
 # All hosts share this machine's cores and disk. Needs root, rsync and mmdebstrap.
 set -euo pipefail
@@ -18,7 +18,7 @@ MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE API=h1
 # shellcheck source=test/e2e/lib/use.sh
 source "$E2E/lib/use.sh"
-use fleet probes databases failovers
+use fleet probes databases failovers wal
 trap 'fleet_down; rm -rf "$MACHINE"' EXIT
 
 quietly() { "$@" >"$MACHINE/out" 2>&1 || { cat "$MACHINE/out" >&2 && return 1; }; }
@@ -72,7 +72,7 @@ measure_rate() {
   local before with after copies failures
   start_database
   before=$(transactions)
-  quietly api volume update data --standby
+  quietly api volume update data --standby --no-wal
   quietly eventually 600 standby_is data '.state == "ok"'
   copies=$(count_events replica.sent) failures=$(count_events replica.not-sent)
   with=$(transactions)
@@ -83,75 +83,118 @@ measure_rate() {
     "× $(ratio $((2 * with)) $((before + after)))"
 }
 
-# rate_during COMMAND...: the transactions a second of a pgbench that is running.
-rate_during() {
-  local first began
-  first=$(sql db 'select txid_current()') began=$(now_ms)
-  quietly "$@"
-  echo $((($(sql db 'select txid_current()') - first) * 1000 / ($(now_ms) - began)))
+# shop_rate: the transactions a second of pgbench, from the third node.
+shop_rate() {
+  quietly ask checkpoint
+  run_in shop_client pgbench --no-vacuum --client 4 --time "$seconds" | awk '$1 == "tps" { print int($3) }'
 }
-# await_copies COUNT
-await_copies() {
-  local goal
-  goal=$(($(count_events replica.sent) + $1))
-  while [ "$(count_events replica.sent)" -lt $goal ]; do sleep 2; done
-}
-log_mib() { on "$1" sh -c 'du -cm /var/lib/warren/volumes/*.replica/wal' | awk 'END { print $1 }'; }
+configure() { quietly ask "alter system $1" && quietly ask 'select pg_reload_conf()'; }
 
-# The floor. The receiver runs on the server's node, so its log does not cross the mesh.
-rate_with_bare_receiver() {
-  api volume create bare --node "$(node_of db)" >/dev/null
-  quietly api service create bare --image postgres:debian --mount bare:/wal --env PGPASSWORD=test --stop-timeout 1s \
-    -- pg_receivewal --host db --username postgres --directory /wal
-  rate_during sleep "$seconds"
-  quietly api service delete bare
-  quietly api volume delete bare --now
+rate_with_replica_by_hand() {
+  quietly run_in shop_db sh -c 'echo "host replication all all md5" >>/var/lib/postgresql/data/pg_hba.conf'
+  quietly ask 'select pg_reload_conf()'
+  quietly api service create replica --image postgres:debian --mount replica:/var/lib/postgresql/data --user postgres \
+    --network shop_default --env PGPASSWORD=test --constraint "node.id==$new" --stop-timeout 1s -- sh -c \
+    'pg_basebackup -h db -U postgres -c fast -R -D "$PGDATA/replica" && exec postgres -D "$PGDATA/replica"'
+  configure "set synchronous_standby_names = 'walreceiver'"
+  quietly eventually 600 answers_with 'select sync_state from pg_stat_replication' sync
+  shop_rate
+  configure 'reset synchronous_standby_names'
+  quietly api service delete replica
+  quietly api volume delete replica --now
 }
+
+# pause_during COMMAND...: the longest time between two commits of the client.
+pause_during() {
+  local began
+  began=$(now_ms)
+  quietly "$@"
+  quietly commits_go_on 300
+  longest_pause "$began"
+}
+median() { printf '%s\n' "$@" | sort -n | sed -n 2p; }
+
+# Patroni on h2 and h3 and etcd on all three, with their defaults, in the network of the client.
+start_patroni() {
+  local host peers=etcd-h1=http://etcd-h1:2380,etcd-h2=http://etcd-h2:2380,etcd-h3=http://etcd-h3:2380
+  for host in h1 h2 h3; do
+    quietly c $host images import "$(debian_image patroni)"
+    quietly api service create etcd-$host --image patroni:debian --mount etcd-$host:/data --network shop_default \
+      --constraint node.id==$host --detach -- etcd --name etcd-$host --data-dir /data/etcd --initial-cluster $peers \
+      --initial-advertise-peer-urls http://etcd-$host:2380 --listen-peer-urls http://0.0.0.0:2380 \
+      --advertise-client-urls http://etcd-$host:2379 --listen-client-urls http://0.0.0.0:2379
+  done
+  for host in h2 h3; do
+    quietly api service create patroni-$host --image patroni:debian --mount patroni-$host:/data --network shop_default \
+      --constraint node.id==$host --detach --env "PATRONI_CONFIGURATION={scope: shop, name: $host,
+        restapi: {listen: '0.0.0.0:8008', connect_address: 'patroni-$host:8008'},
+        etcd3: {hosts: 'etcd-h1:2379,etcd-h2:2379,etcd-h3:2379'},
+        bootstrap: {dcs: {synchronous_mode: true, postgresql: {use_pg_rewind: true}}, initdb: [data-checksums],
+          pg_hba: [host all all all md5, host replication all all md5]},
+        postgresql: {listen: '0.0.0.0:5432', connect_address: 'patroni-$host:5432', data_dir: /data/postgres,
+          pgpass: /tmp/pgpass, parameters: {jit: 'off', unix_socket_directories: /tmp}, authentication:
+            {superuser: {username: postgres, password: test}, replication: {username: copier, password: test}}}}" \
+      -- patroni
+  done
+  quietly eventually 300 ask_patroni 'create table rows (n bigserial primary key, at bigint)'
+  quietly run_in shop_client pgbench --initialize --scale $((mib / 15 + 1)) "$patroni"
+}
+patroni='host=patroni-h2,patroni-h3 target_session_attrs=read-write'
+ask_patroni() { run_in shop_client psql -qAt -v ON_ERROR_STOP=1 -c "$1" "$patroni"; }
+# Sets $old to the node of Patroni's primary, once its standby is synchronous.
+find_patroni() {
+  new=$(ask_patroni "select application_name from pg_stat_replication where sync_state = 'sync'") && [ -n "$new" ] &&
+    old=$(other "$new")
+}
+await_patroni() { until find_patroni 2>/dev/null; do sleep 1; done; }
+# No failover begins soon after a node has connected.
+return_and_settle() { quietly bring_back && quietly eventually 120 all_are_back && sleep 35; }
 
 measure_wal() {
-  local before bare plain streamed after began period from to copies
-  start_database
-  run_in db sh -c 'echo "host replication all all md5" >>/var/lib/postgresql/data/pg_hba.conf'
-  quietly sql db 'select pg_reload_conf()'
-  run_in db pgbench -U postgres --no-vacuum --client 4 --time 86400 >/dev/null 2>&1 &
-  disown
-  sleep 20
-  before=$(rate_during sleep "$seconds")
-  bare=$(rate_with_bare_receiver)
-  quietly api volume update data --failover auto
-  quietly eventually 600 standby_is data .autoReady
-  plain=$(rate_during await_copies 2)
-  quietly api volume update data --wal
-  quietly eventually 600 standby_is data '.walLag != null'
-  # The lag can show before the copy that it continues is logged, so begin at the end of a copy.
-  await_copies 1
-  began=$SECONDS
-  streamed=$(rate_during await_copies 1)
-  period=$((SECONDS - began))
+  local before by_hand with after switchovers=() reboots=() cuts=() theirs=()
+  quietly deploy_shop false
+  quietly create_tables $((mib / 15 + 1))
+  find_nodes
+  before=$(shop_rate)
+  by_hand=$(rate_with_replica_by_hand)
+  quietly deploy_shop true
+  quietly syncs 600
+  with=$(shop_rate)
+  quietly is_in_sync
+  quietly deploy_shop false
+  after=$(shop_rate)
+  echo "pgbench a second: $with with a standby server; $by_hand with a replica by hand, × $(ratio "$with" "$by_hand");" \
+    "$before and $after alone, × $(ratio $((2 * with)) $((before + after)))"
 
-  from=$(node_of db) to=$(volume data .standbyStatus.nodeId)
-  # The period ends when the next copy freezes the database.
-  copies=$(count_events copy.frozen)
-  while [ "$(count_events copy.frozen)" = "$copies" ]; do sleep 0.5; done
-  echo "power cut with $(log_mib "$to") MiB of log"
-  began=$(now_ms)
-  fleet_power_off "$from"
-  quietly eventually 300 runs_on db "$to"
-  quietly eventually 300 sql db 'select 1'
-  echo "PostgreSQL answers after $(($(now_ms) - began)) ms; $(grep -h 'wal\..*replayed' "$FLEET/log/$to.log")"
-  fleet_boot "$from"
-  quietly starts "$from" start
+  quietly deploy_shop true
+  quietly start_commits
+  for _ in 1 2 3; do
+    quietly syncs 600
+    switchovers+=("$(pause_during api volume failover shop_data)")
+    quietly syncs 600 && find_nodes
+    reboots+=("$(pause_during turn_off "$old")")
+    return_and_settle && quietly syncs 600 && find_nodes
+    cuts+=("$(pause_during unplug "$old")")
+    quietly has_all_commits
+    return_and_settle
+  done
+  echo "no commit in a switchover: $(median "${switchovers[@]}") ms (${switchovers[*]})"
+  echo "no commit in a reboot: $(median "${reboots[@]}") ms (${reboots[*]})"
+  stop_commits
+  quietly api service stop shop_db
 
-  quietly api volume update data --no-standby
-  run_in db pgbench -U postgres --no-vacuum --client 4 --time $((seconds + 25)) >/dev/null 2>&1 &
-  sleep 20
-  after=$(rate_during sleep "$seconds")
-  wait $!
-  echo "pgbench a second: $before and $after alone"
-  share() { echo "$1, × $(ratio $((2 * $1)) $((before + after)))"; }
-  echo "  with a bare pg_receivewal: $(share "$bare")"
-  echo "  with a plain standby: $(share "$plain")"
-  echo "  with a streamed log, in a period of $period s: $(share "$streamed")"
+  start_patroni
+  quietly start_commits 50 "$patroni"
+  for _ in 1 2 3; do
+    await_patroni
+    # Patroni stores which standby is synchronous in its next cycle.
+    sleep $((10 + RANDOM % 10))
+    theirs+=("$(pause_during unplug "$old")")
+    quietly bring_back
+  done
+  stop_commits
+  echo "no commit after a power cut: $(median "${cuts[@]}") ms (${cuts[*]}); Patroni $(median "${theirs[@]}") ms" \
+    "(${theirs[*]}); × $(ratio "$(median "${cuts[@]}")" "$(median "${theirs[@]}")")"
 }
 
 measure_freeze() {
@@ -257,7 +300,7 @@ mount_volumes() {
 measure_failover() {
   local from to began
   start_database
-  quietly api volume update data --standby --failover auto
+  quietly api volume update data --standby --no-wal --failover auto
   for _ in 1 2 3; do
     quietly eventually 600 standby_is data .autoReady
     # No failover begins soon after the standby's node has connected.
@@ -275,5 +318,5 @@ measure_failover() {
 
 fleet_up h1 h2 h3
 [ -z "${FILE_SYSTEM:-}" ] || for host in h2 h3; do mount_volumes $host; done
-quietly three_managers
+quietly with_systemd_stub three_managers
 for part in ${parts:-move rate freeze reads failover wal}; do "measure_$part"; done

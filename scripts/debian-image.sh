@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# debian-image.sh postgres|postgres17|redis|nginx|prometheus|rsyslog|app OUT.tar: makes the image NAME:debian from
-# the packages of this machine's Debian mirror, without a registry. Each behaves like the official image as far as the
-# demo and the tests need. postgres-conda-VERSION has conda-forge's server instead. Needs root and mmdebstrap.
+# debian-image.sh postgres|postgres17|patroni|redis|nginx|prometheus|rsyslog|app OUT.tar: makes the image
+# NAME:debian from the packages of this machine's Debian mirror, without a registry. Each behaves like the official image
+# as far as the demo and the tests need. postgres-conda-VERSION has conda-forge's server instead. Needs root and
+# mmdebstrap.
 set -euo pipefail
 kind=$1 out=$2
 suite=bookworm major=15 conda=''
@@ -76,6 +77,11 @@ exec "$@"
 END
     config='"Entrypoint":["entrypoint"],"Cmd":["postgres"],"StopSignal":"SIGINT","Volumes":{"'$volume'":{}},
       "Env":["PATH='$programs':/usr/local/bin:/usr/bin:/bin","PGDATA='$data'"]'
+    ;;
+  patroni)
+    extract patroni,python3-etcd,etcd-server,postgresql-15
+    install -d -o 999 -g 999 "$root/data"
+    config='"User":"patroni","Env":["PATH=/usr/lib/postgresql/15/bin:/usr/bin:/bin"]'
     ;;
   redis)
     extract redis-server
