@@ -34,8 +34,8 @@ services:
 volumes:
   data:
     x-warren:
-      # Copied every minute. A failover loses the writes since the last copy.
-      # With auto, the service stops while no lease can be had.
+      # Commits wait for a standby server on another node. With auto, that takes over also while it is out of sync.
+      # The service stops while no lease can be had.
       standby: {failover: auto}
 
 secrets:
