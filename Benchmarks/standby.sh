@@ -93,6 +93,7 @@ configure() { quietly ask "alter system $1" && quietly ask 'select pg_reload_con
 rate_with_replica_by_hand() {
   quietly run_in shop_db sh -c 'echo "host replication all all md5" >>/var/lib/postgresql/data/pg_hba.conf'
   quietly ask 'select pg_reload_conf()'
+  # shellcheck disable=SC2016 # for the shell in the container
   quietly api service create replica --image postgres:debian --mount replica:/var/lib/postgresql/data --user postgres \
     --network shop_default --env PGPASSWORD=test --constraint "node.id==$new" --stop-timeout 1s -- sh -c \
     'pg_basebackup -h db -U postgres -c fast -R -D "$PGDATA/replica" && exec postgres -D "$PGDATA/replica"'

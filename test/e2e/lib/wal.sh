@@ -58,14 +58,14 @@ start_commits() {
     'insert into rows (at) values (extract(epoch from clock_timestamp()) * 1000) returning n, at' "${1:-50}" "${2:-}" \
     2>"$log/client.log" &
   committer=$!
-  commits_go_on
+  commits_go_on 60
 }
 stop_commits() {
   run_in shop_client sh -c 'touch /tmp/stop; cd /proc; for pid in [0-9]*; do
     case $(cat $pid/comm) in psql | pgbench) kill -9 $pid ;; esac; done' 2>/dev/null
   eventually 10 has_exited "$committer" || stop_commits
 }
-has_exited() { ! kill -0 "$1" 2>/dev/null; }
+has_exited() { [ ! -d "/proc/$1" ]; }
 # The rows that the client was told are committed, as "ROW|MILLISECONDS".
 commits() { run_in shop_client cat /tmp/commits | grep -E '^[0-9]+\|[0-9]{13}$'; }
 has_commit_after() { [ "$(commits | tail -n 1 | cut -d'|' -f2)" -gt "$1" ]; }

@@ -44,7 +44,7 @@ extension ContainerdRuntime {
         try Task.checkCancellation()
       }
     }
-    throw WALProblem.noImage
+    throw WarrenError(.notFound, "the standby's node lacks the image \(primary.image); see: warren image list")
   }
 
   func isStandby(_ id: String) -> Bool { standbys.withLockedValue { $0.contains(id) } }

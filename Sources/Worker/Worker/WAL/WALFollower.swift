@@ -203,7 +203,7 @@ extension WALFollower {
     defer { isPreparing = false }
     guard await runner.container.hasImage(of: following) else {
       retryAt = NodeTime.now.uptime + Self.slowInterval
-      throw WALProblem.noImage
+      throw WALProblem(text: "the standby's node lacks the server's image; see: warren image list")
     }
     delayNextAttempt()
     try await runner.begin(following: following, onCopyOf: time, or: seed)

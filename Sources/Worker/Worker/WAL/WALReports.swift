@@ -72,5 +72,4 @@ struct WALProblem: Error, Equatable {
   var detail = ""
 
   static let starting = WALProblem(text: "its standby server is starting")
-  static let noImage = WALProblem(text: "the standby's node lacks the server's image; see: warren image list")
 }

@@ -72,7 +72,7 @@ kinds=(power partition deaf link hang kill stop reboot crash relapse full restor
 faults=()
 for round in $(seq "${WAL_ROUNDS:-12}"); do
   # All faults come before any is repeated.
-  [ ${#faults[@]} -gt 0 ] || read -ra faults <<<"${WAL_FAULTS:-$(echo "${kinds[@]/%/:old}" "${kinds[@]/%/:new}")}"
+  [ ${#faults[@]} -gt 0 ] || faults=("${kinds[@]/%/:old}" "${kinds[@]/%/:new}")
   index=$((RANDOM % ${#faults[@]}))
   kind=${faults[index]%:*} role=${faults[index]#*:}
   faults=("${faults[@]:0:index}" "${faults[@]:index+1}")
