@@ -6,7 +6,7 @@
 use wal
 volumes=/var/lib/warren/volumes
 mount_volumes() { on "$1" mount -o loop,X-mount.mkdir "$FLEET/$1.img" $volumes; }
-make_volumes() { truncate -s 3G "$FLEET/$1.img" && mkfs.ext4 -q -m 0 "$FLEET/$1.img" && mount_volumes "$1"; }
+make_volumes() { truncate -s 16G "$FLEET/$1.img" && mkfs.ext4 -q -m 0 "$FLEET/$1.img" && mount_volumes "$1"; }
 is_detached() { equal "$(losetup -j "$FLEET/$1.img")" ''; }
 fleet_up h1 h2 h3
 for host in h2 h3; do require "$host has a disk" make_volumes $host; done
@@ -52,7 +52,7 @@ begin_relapse() {
     kill -STOP $0' "$(daemons "$1")"
 }
 end_relapse() { end_hang "$1"; }
-begin_full() { on "$1" fallocate -l 4G $volumes/filler 2>/dev/null || true; }
+begin_full() { on "$1" fallocate -l 17G $volumes/filler 2>/dev/null || true; }
 end_full() { on "$1" rm $volumes/filler; }
 # The restore gives up later rows on purpose. None of them may come back with a failover.
 begin_restore() {
