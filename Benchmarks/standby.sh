@@ -7,7 +7,8 @@
 #   limit     the freeze for that file on a node with MEMORY_MIB of memory (default: 1024); only if it is named
 #   failover  the time from a power cut until PostgreSQL answers on another node
 #   wal       PostgreSQL with a standby server: pgbench beside a synchronous replica that is set up by hand, and the
-#             time without a commit in a switchover, a reboot and a power cut, beside Patroni in its synchronous mode
+#             time without a commit in a switchover, a reboot and a power cut, beside Patroni in its synchronous mode;
+#             each time is the median of TRIALS (default: 3)
 # With FILE_SYSTEM=xfs or ext4, the volumes are on loop devices with that file system.
 # All hosts share this machine's cores and disk. Needs root, rsync and mmdebstrap.
 set -euo pipefail
@@ -113,7 +114,7 @@ pause_during() {
   quietly commits_go_on 300
   longest_pause "$began"
 }
-median() { printf '%s\n' "$@" | sort -n | sed -n 2p; }
+median() { printf '%s\n' "$@" | sort -n | sed -n "$(($# / 2 + 1))p"; }
 
 # Patroni on h2 and h3 and etcd on all three, with their defaults, in the network of the client.
 start_patroni() {
@@ -169,7 +170,7 @@ measure_wal() {
 
   quietly deploy_shop true
   quietly start_commits
-  for _ in 1 2 3; do
+  for _ in $(seq "${TRIALS:-3}"); do
     quietly syncs 600
     switchovers+=("$(pause_during api volume failover shop_data)")
     quietly syncs 600 && find_nodes
@@ -186,7 +187,7 @@ measure_wal() {
 
   start_patroni
   quietly start_commits 50 "$patroni"
-  for _ in 1 2 3; do
+  for _ in $(seq "${TRIALS:-3}"); do
     await_patroni
     # Patroni stores which standby is synchronous in its next cycle.
     sleep $((10 + RANDOM % 10))
