@@ -19,20 +19,6 @@ struct ContainerCgroups: Sendable {
     hierarchies().map { Self.remove("\($0)/\(namespace)/\(id)", killing: killing) }.allSatisfy { $0 }
   }
 
-  /// Kills a process group in the container, and all other processes of its session. The session is included because
-  /// shells and timeout(1) put their children in new groups.
-  /// - Parameter group: the pid of the group's leader. If the group has ended, a process outside the container may have
-  ///   reused the pid, so only the container's processes are considered.
-  func endGroup(_ group: Int32, of id: String) {
-    guard group > 1 else { return }
-    let members = members(of: id)
-    // crun starts the session in a helper process, so the session's id is not the command's pid.
-    let reported = members.contains(group) ? getsid(group) : -1
-    let session = reported > 1 ? reported : group
-    if members.contains(where: { getpgid($0) == group }) { kill(-group, SIGKILL) }
-    for pid in members where getsid(pid) == session { kill(pid, SIGKILL) }
-  }
-
   /// The pids of the container's processes.
   func members(of id: String) -> Set<Int32> {
     id.isEmpty ? [] : Set(hierarchies().flatMap { Self.processes("\($0)/\(namespace)/\(id)") })

@@ -29,7 +29,7 @@ package final class AttachedProcess: Sendable {
       directory: "\(containers.configuration.runDirectory)/exec/\(recipe.id)", hasErrorStream: !prepared.hasTerminal)
     let process = ExecProcess(
       containers: containers, containerID: recipe.id, execID: "", hasTerminal: prepared.hasTerminal,
-      leavesNoZombies: false, fifos: fifos)
+      ownName: nil, fifos: fifos)
     streams = try await process.openStreams()
     self.process = process
     stopGrace = recipe.spec.stopGrace
@@ -105,16 +105,8 @@ package final class AttachedProcess: Sendable {
       case .stdin(let bytes): try? await streams.stdin.writeAndFlush(ByteBuffer(bytes: bytes))
       case .resize(let size): try? await process.resize(size)
       // With a terminal, leave stdin open: closing it would make containerd close the terminal's output too.
-      case .stdinClosed: if !process.hasTerminal { try? await closeInput() }
+      case .stdinClosed: if !process.hasTerminal { try? await process.closeInput(streams) }
       }
-    }
-  }
-
-  private func closeInput() async throws {
-    try await streams.stdin.close()
-    try await process.call("close the input", process.client.tasks.closeIO) {
-      $0.containerID = process.containerID
-      $0.stdin = true
     }
   }
 

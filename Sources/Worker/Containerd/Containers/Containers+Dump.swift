@@ -10,8 +10,7 @@ extension Containers {
     guard try await process(id)?.status == .running else { return nil }
     await endDump(in: id)
     return try await exec(
-      in: id, ExecCommand(arguments: arguments), input: AsyncStream { $0.finish() }, leavesNoZombies: true,
-      isDump: true)
+      in: id, ExecCommand(arguments: arguments), input: AsyncStream { $0.finish() }, ownName: Self.dumpID)
   }
 
   /// Kills a dump command whose reader is gone. The command would otherwise hold its database locks for ever.
@@ -19,7 +18,7 @@ extension Containers {
     let directory = "\(configuration.runDirectory)/exec/\(Identifier<ExecCommand>.random())"
     guard let fifos = try? ExecFIFOs(directory: directory, hasErrorStream: false) else { return }
     let dump = ExecProcess(
-      containers: self, containerID: id, execID: Self.dumpID, hasTerminal: false, leavesNoZombies: true, fifos: fifos)
+      containers: self, containerID: id, execID: Self.dumpID, hasTerminal: false, ownName: Self.dumpID, fifos: fifos)
     do { await dump.abort(try await dump.startedPID() ?? 0) } catch { fifos.remove() }
   }
 }

@@ -1,20 +1,21 @@
 package import ClusterModel
 import FoundationEssentials
 import Logging
+import NIOConcurrencyHelpers
 import OCI
 import SwiftProtobuf
 
 extension Containers {
   /// Runs a command in a running container.
   /// - Parameter input: the command's stdin, which closes at `.stdinClosed` or at the stream's end.
-  /// - Parameter leavesNoZombies: whether an aborted command is killed with `ProcessTree`, children first. That leaves
-  ///   no zombies, but a script may run one more step before it dies.
+  /// - Parameter ownName: the name of one of Warren's own commands. If the caller stops reading early, such a command is
+  ///   ended with `ProcessTree`. A user's command then only loses its input, its terminal and its output.
   /// - Returns: a stream of the output that ends with `.exit`. The code is 127 if the program is missing, and 126 if it
-  ///   cannot be run. If the caller stops reading early, the command and its children are killed with SIGKILL.
+  ///   cannot be run.
   /// - Throws: `WarrenError` if the container is not running, or the command's user does not exist in it.
   package func exec(
-    in id: String, _ command: ExecCommand, input: AsyncStream<ExecInput>, leavesNoZombies: Bool = false,
-    isPrivileged: Bool = false, isDump: Bool = false
+    in id: String, _ command: ExecCommand, input: AsyncStream<ExecInput>, ownName: String? = nil,
+    isPrivileged: Bool = false
   ) async throws -> AsyncThrowingStream<ExecOutput, any Error> {
     guard !command.arguments.isEmpty else {
       throw WarrenError(.invalidArgument, "no command to run was given; name a program")
@@ -25,10 +26,13 @@ extension Containers {
       process.capabilities = .init(try CapabilitySet.resolve(add: ["ALL"], drop: [], available: available))
     }
     let execID = "exec-" + Identifier<ExecCommand>.random().rawValue
+    // The directory's name is all that a later daemon knows of the command. A dump has its fixed id for that.
+    let name = ownName == Self.dumpID ? execID : [id, execID, ownName ?? ""].joined(separator: "+")
     let exec = ExecProcess(
-      containers: self, containerID: id, execID: isDump ? Self.dumpID : execID, hasTerminal: command.tty,
-      leavesNoZombies: leavesNoZombies,
-      fifos: try ExecFIFOs(directory: "\(configuration.runDirectory)/exec/\(execID)", hasErrorStream: !command.tty))
+      containers: self, containerID: id, execID: ownName == Self.dumpID ? Self.dumpID : execID,
+      hasTerminal: command.tty, ownName: ownName,
+      fifos: try ExecFIFOs(directory: "\(configuration.runDirectory)/exec/\(name)", hasErrorStream: !command.tty))
+    if let ownName { ownCommands.withLockedValue { _ = $0.insert("\(id)/\(ownName)") } }
     do {
       // Delay cancellation until the command has started. If nobody reads a starting command's output, all other
       // requests to the container block.
@@ -36,9 +40,7 @@ extension Containers {
         try await ContainerdClient.finishing { try await exec.start(process, size: command.size) }
       }
       guard command.isDetached else { return exec.run(streams, input: input) }
-      let output = exec.run(streams, input: AsyncStream { $0.finish() })
-      // Dropping the stream would kill the command, so a task drains it.
-      Task { for try await _ in output {} }
+      _ = exec.run(streams, input: AsyncStream { $0.finish() })
       return AsyncThrowingStream {
         $0.yield(.exit(0))
         $0.finish()
@@ -50,10 +52,28 @@ extension Containers {
     }
   }
 
-  /// Removes the FIFOs and image mounts that an earlier run of the daemon left behind.
+  /// Whether one of Warren's own commands runs, or is still being ended.
+  package func isRunning(_ ownName: String, in id: String) -> Bool {
+    ownCommands.withLockedValue { $0.contains("\(id)/\(ownName)") }
+  }
+
+  /// Takes over the commands of an earlier run of the daemon, and removes its FIFOs and image mounts.
   package func cleanUp() {
     let directory = configuration.runDirectory + "/exec"
-    try? FileManager.default.removeItem(atPath: directory)
+    for name in fileNames(in: directory) {
+      let path = "\(directory)/\(name)"
+      let parts = name.fields(separator: "+").map(String.init)
+      let hasTerminal = !FileManager.default.fileExists(atPath: path + "/stderr")
+      guard parts.count == 3, let fifos = try? ExecFIFOs(directory: path, hasErrorStream: !hasTerminal) else {
+        try? FileManager.default.removeItem(atPath: path)
+        continue
+      }
+      let exec = ExecProcess(
+        containers: self, containerID: parts[0], execID: parts[1], hasTerminal: hasTerminal,
+        ownName: parts[2].isEmpty ? nil : parts[2], fifos: fifos)
+      if let own = exec.ownName { ownCommands.withLockedValue { _ = $0.insert("\(parts[0])/\(own)") } }
+      Task { await exec.abandon() }
+    }
     for name in fileNames(in: configuration.runDirectory) where name.hasPrefix("image-") {
       Self.unmountImage(at: "\(configuration.runDirectory)/\(name)")
     }

@@ -1,6 +1,7 @@
 package import ClusterModel
 import GRPCCore
 import Logging
+import NIOConcurrencyHelpers
 import OCI
 import SwiftProtobuf
 
@@ -14,6 +15,8 @@ package struct Containers: Sendable {
   let logger: Logger
   let appArmor = AppArmor()
   package let freezer: ContainerFreezer
+  /// Warren's own commands that have not ended, as `CONTAINER/NAME`.
+  let ownCommands = NIOLockedValueBox<Set<String>>([])
 
   /// The snapshot label that holds the container's id, so the snapshot can be found after the container is gone.
   static let containerLabel = "warren.container"

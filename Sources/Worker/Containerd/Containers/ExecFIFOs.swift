@@ -16,7 +16,7 @@ struct ExecFIFOs {
     self.hasErrorStream = hasErrorStream
     try FileManager.default.createDirectory(
       atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-    for path in [stdin, stdout, stderr] where !path.isEmpty && mkfifo(path, 0o600) != 0 {
+    for path in [stdin, stdout, stderr] where !path.isEmpty && mkfifo(path, 0o600) != 0 && errno != EEXIST {
       throw Self.failure("make", path)
     }
   }

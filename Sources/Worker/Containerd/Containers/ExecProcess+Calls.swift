@@ -1,6 +1,7 @@
 import ClusterModel
 import GRPCCore
 import Logging
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import SwiftProtobuf
@@ -80,6 +81,7 @@ extension ExecProcess {
         }
       }
       fifos.remove()
+      if let ownName { containers.ownCommands.withLockedValue { _ = $0.remove("\(containerID)/\(ownName)") } }
     }.value
   }
 

@@ -27,7 +27,8 @@ struct ExecProcess: Sendable {
   let containerID: String
   let execID: String
   let hasTerminal: Bool
-  let leavesNoZombies: Bool
+  /// The name of one of Warren's own commands; nil for a user's.
+  let ownName: String?
   let fifos: ExecFIFOs
 
   /// How long to keep reading after the command exits, since its background processes may keep the output open.
@@ -92,12 +93,27 @@ struct ExecProcess: Sendable {
         await outputs.send(.exit(code))
         outputs.finish()
       } catch {
-        await abort(streams.pid)
+        if ownName == nil { await remove(hasExited: true) } else { await abort(streams.pid) }
         outputs.fail(error)
       }
     }
-    let reader = Reading(outputs) { command.cancel() }
+    let reader = Reading(outputs) {
+      guard ownName == nil else { return command.cancel() }
+      // A user's command is never killed. Its children would become orphans of process 1, and PostgreSQL takes an orphan
+      // that died by a signal for a crashed server process.
+      outputs.finish()
+      if streams.stdin.isActive { Task { try? await closeInput(streams) } }
+    }
     return AsyncThrowingStream { try await reader.next() }
+  }
+
+  /// Treats a command of an earlier daemon as one whose reader has left. Its output would otherwise block it for ever.
+  func abandon() async {
+    guard let pid = try? await startedPID(), var streams = try? await openStreams() else {
+      return await remove(hasExited: true)
+    }
+    streams.pid = pid
+    _ = run(streams, input: AsyncStream { $0.finish() })
   }
 
   func abort(_ pid: Int32) async {
@@ -105,25 +121,24 @@ struct ExecProcess: Sendable {
     await Task { try? await containers.freezer.whileThawed(containerID) {} }.value
     // containerd signals only the command itself, not its descendants.
     let cgroups = ContainerCgroups(namespace: containers.client.namespace)
-    if leavesNoZombies, cgroups.contains(pid, in: containerID) { await ProcessTree.kill(pid) }
-    cgroups.endGroup(pid, of: containerID)
+    await ProcessTree { [containerID] in cgroups.contains($0, in: containerID) }.end(pid)
     await remove()
   }
 
   /// An unbuffered channel: a command whose output is not read blocks, as it would on a slow terminal.
   typealias Outputs = AsyncThrowingChannel<ExecOutput, any Error>
 
-  /// The reader's handle on the output. Releasing the handle ends the command.
+  /// The reader's handle on the output. Releasing the handle says that the reader has left.
   final class Reading: Sendable {
     private let outputs: Outputs
-    private let endCommand: @Sendable () -> Void
+    private let onLeave: @Sendable () -> Void
 
-    init(_ outputs: Outputs, endCommand: @escaping @Sendable () -> Void) {
+    init(_ outputs: Outputs, onLeave: @escaping @Sendable () -> Void) {
       self.outputs = outputs
-      self.endCommand = endCommand
+      self.onLeave = onLeave
     }
 
-    deinit { endCommand() }
+    deinit { onLeave() }
 
     func next() async throws -> ExecOutput? {
       var iterator = outputs.makeAsyncIterator()
@@ -139,7 +154,7 @@ struct ExecProcess: Sendable {
       flow.withLockedValue { $0 = ($0.untaken - 1, $0.taken + 1) }
     }
     return try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { try await feed(input, to: streams.stdin) }
+      group.addTask { try await feed(input, to: streams) }
       async let code = wait()
       async let drained: Void = withThrowingTaskGroup(of: Void.self) { readers in
         readers.addTask { try await read(streams.stdout) { await send(.stdout($0)) } }
@@ -169,24 +184,31 @@ struct ExecProcess: Sendable {
     }
   }
 
-  private func feed(_ input: AsyncStream<ExecInput>, to stdin: any Channel) async throws {
+  private func feed(_ input: AsyncStream<ExecInput>, to streams: Streams) async throws {
     events: for await event in input {
       switch event {
       // Wait until the bytes are in the pipe, because closing stdin would drop any that are still buffered.
-      case .stdin(let bytes): try? await stdin.writeAndFlush(ByteBuffer(bytes: bytes))
+      case .stdin(let bytes): try? await streams.stdin.writeAndFlush(ByteBuffer(bytes: bytes))
       case .resize(let size): try? await resize(size)
       case .stdinClosed: break events
       }
     }
-    try? await stdin.close()
     // A cancellation means that the command has ended, so containerd need not close its input.
     try Task.checkCancellation()
+    try await closeInput(streams)
+    for await case .resize(let size) in input { try? await resize(size) }
+  }
+
+  /// With a terminal, containerd then hangs it up.
+  func closeInput(_ streams: Streams) async throws {
+    try? await streams.stdin.close()
+    // A hangup kills a shell together with its children.
+    while hasTerminal, ProcessTree.wouldOrphanToPostgres(streams.pid) { try await Task.sleep(for: .seconds(1)) }
     try await call("close the command's input", client.tasks.closeIO) {
       $0.containerID = containerID
       $0.execID = execID
       $0.stdin = true
     }
-    for await case .resize(let size) in input { try? await resize(size) }
   }
 
   func read(_ channel: Reader, _ handle: @Sendable ([UInt8]) async -> Void) async throws {

@@ -9,18 +9,18 @@ extension ContainerdRuntime {
     command.workingDirectory = hook.workingDirectory
     command.env = hook.env
     do {
-      let output = try await start(command, in: container, isPrivileged: hook.isPrivileged)
+      let output = try await start(command, as: "hook", in: container, isPrivileged: hook.isPrivileged)
       return try await outcome(of: command, output)
     } catch let error as WarrenError where !isAbsence(error) {
       return ProbeOutcome(isSuccess: false, output: ProbeOutcome.line(error.message))
     }
   }
 
-  func start(_ command: ExecCommand, in container: TaskContainer, isPrivileged: Bool = false) async throws
-    -> AsyncThrowingStream<ExecOutput, any Error>
-  {
+  func start(
+    _ command: ExecCommand, as name: String, in container: TaskContainer, isPrivileged: Bool = false
+  ) async throws -> AsyncThrowingStream<ExecOutput, any Error> {
     try await containerStore.exec(
-      in: container.id, command, input: AsyncStream { $0.finish() }, leavesNoZombies: true, isPrivileged: isPrivileged)
+      in: container.id, command, input: AsyncStream { $0.finish() }, ownName: name, isPrivileged: isPrivileged)
   }
 
   /// Waits for the command's end, and keeps only the beginning of its output.

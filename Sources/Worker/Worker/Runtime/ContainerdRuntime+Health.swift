@@ -20,7 +20,9 @@ extension ContainerdRuntime {
   private func probeOnce(
     _ container: TaskContainer, _ check: HealthCheck, for role: Checkup.Role
   ) async throws -> ProbeOutcome {
-    if case .exec(let command) = check.probe { return try await probe(container, command, within: check.timeout) }
+    if case .exec(let command) = check.probe {
+      return try await probe(container, command, as: "\(role)", within: check.timeout)
+    }
     guard let question = NetworkProbe.Question(check.probe) else {
       return ProbeOutcome(isSuccess: false, output: "this node does not know this check")
     }
@@ -36,15 +38,21 @@ extension ContainerdRuntime {
       question, in: isShared ? nil : network.namespacePath(container.id), at: addresses, timeout: check.timeout)
   }
 
-  private func probe(_ container: TaskContainer, _ arguments: [String], within limit: Duration) async throws
-    -> ProbeOutcome
-  {
+  private func probe(
+    _ container: TaskContainer, _ arguments: [String], as name: String, within limit: Duration
+  ) async throws -> ProbeOutcome {
+    // Checks must not pile up in a container that is too slow to end them.
+    let deadline = ContinuousClock.now + limit
+    while containerStore.isRunning(name, in: container.id) {
+      if .now > deadline { return ProbeOutcome(isSuccess: false, output: "the previous check has not ended yet") }
+      try await Task.sleep(for: .milliseconds(20))
+    }
     let command = ExecCommand(arguments: arguments)
     let output: AsyncThrowingStream<ExecOutput, any Error>
     do {
       try await checkStarts.enter()
       defer { checkStarts.leave() }
-      output = try await start(command, in: container)
+      output = try await start(command, as: name, in: container)
     } catch let error as WarrenError where !isAbsence(error) {
       var outcome = ProbeOutcome(isSuccess: false, output: ProbeOutcome.line("could not start: \(error.message)"))
       outcome.hasStarted = false

@@ -76,7 +76,7 @@ import WorkerTestKit
     }
   }
 
-  @Test func execReportsStartFailuresAndKillsTheCommandWhenTheClientDisconnects() async throws {
+  @Test func execReportsStartFailures() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("web", "sleep 1000")
       let nothing = AsyncStream<ExecInput> { $0.finish() }
@@ -98,43 +98,36 @@ import WorkerTestKit
       await #expect(throws: WarrenError.self) {
         try await box.containers.exec(in: "none", ExecCommand(arguments: ["/bin/true"]), input: nothing)
       }
-      for try await output in try await box.containers.exec(
-        in: "web", ExecCommand(arguments: ["/bin/sh", "-c", "echo up; sleep 777"]), input: nothing)
-      {
-        if case .stdout = output { break }
-      }
-      // The reader has left: the command is killed.
-      while try await collect(
-        try await box.containers.exec(in: "web", ExecCommand(arguments: ["/bin/ps"]), input: nothing)
-      ).stdout.contains("777") {
-        await Task.yield()
-      }
     }
   }
 
-  @Test func execKillsChildProcessesWhenTheClientDisconnects() async throws {
+  @Test func aUsersCommandOutlivesItsClientAndWarrensOwnEndsWithoutOrphans() async throws {
     try await TemporaryContainerd.with { box in
-      try await box.start("web", "sleep 1000")
-      let nothing = AsyncStream<ExecInput> { $0.finish() }
-      func run(_ script: String, tty: Bool = false) async throws -> AsyncThrowingStream<ExecOutput, any Error> {
+      // Process 1 reaps nothing, so an orphan that was killed would stay as a zombie.
+      try await box.start("web", "exec sleep 1000")
+      func run(_ script: String, tty: Bool = false, as name: String? = nil) async throws -> AsyncThrowingStream<
+        ExecOutput, any Error
+      > {
         var command = ExecCommand(arguments: ["/bin/sh", "-c", script])
         command.tty = tty
-        // containerd hangs up a terminal whose input has ended, and the shell could then exit before the client leaves.
-        return try await box.containers.exec(in: "web", command, input: tty ? AsyncStream { _ in } : nothing)
+        return try await box.containers.exec(in: "web", command, input: AsyncStream { _ in }, ownName: name)
       }
-      // This command ends by itself, so its background process must stay.
-      #expect(try await collect(try await run("sleep 778 >/dev/null 2>&1 & echo up")).code == 0)
-      for try await output in try await run("echo up; sleep 777; true") {
-        if case .stdout = output { break }
+      func leave(_ script: String, tty: Bool = false, as name: String? = nil) async throws {
+        for try await output in try await run("echo up; \(script)", tty: tty, as: name) {
+          if case .stdout = output { break }
+        }
       }
-      // With a terminal the shell makes a process group of each job.
-      for try await output in try await run("set -m; sleep 777 & echo up; wait", tty: true) {
-        if case .stdout = output { break }
+      try await leave("sleep 777 | cat; sleep 777; true", as: "check")
+      try await eventually("the check has ended", within: .seconds(30)) {
+        !box.containers.isRunning("check", in: "web")
       }
-      try await eventually("nothing of these two is left", within: .seconds(30)) {
-        try await !collect(try await run("ps")).stdout.contains("sleep 777")
+      let processes = try await collect(try await run("ps -o stat,args")).stdout
+      #expect(!processes.contains("777") && !processes.contains("Z"), "\(processes)")
+      try await leave("cat; seq 300000; touch /tmp/piped")
+      try await leave("trap 'touch /tmp/hung-up; exit' HUP; while :; do sleep 0.1; done", tty: true)
+      try await eventually("both commands have noticed", within: .seconds(30)) {
+        try await collect(try await run("ls /tmp/piped /tmp/hung-up")).code == 0
       }
-      #expect(try await collect(try await run("ps")).stdout.contains("sleep 778"))
     }
   }
 }
