@@ -311,13 +311,20 @@ let package = Package(
       small),
     library(
       "Worker/HostNetwork",
-      ["ChildProcess", "CLinux", "ClusterDNS", "ClusterModel", "Sockets", .logging, .metrics, .nioCore, .nioPosix]),
+      [
+        "ChildProcess", "CLinux", "ClusterDNS", "ClusterModel", "Sockets", .logging, .metrics, .nioConcurrency,
+        .nioCore,
+        .nioPosix,
+      ]),
     library(
       "Worker/VolumeStorage",
       ["ChildProcess", "CLinux", "ClusterModel", "FileCopy", .asyncAlgorithms, .crypto, .systemPackage]),
     library(
       "Worker/HealthProbes",
-      ["CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP1, .nioHTTP2, .nioPosix, .protobuf]),
+      [
+        "CLinux", "ClusterModel", .asyncAlgorithms, .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP1, .nioHTTP2,
+        .nioPosix, .protobuf,
+      ]),
     library(
       "Worker/Worker",
       [
@@ -348,7 +355,7 @@ let package = Package(
       [
         "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "FileCopy", "Listeners", "Manifests", "OCI",
         "ProgramSupport", "WarrenAPI", "WarrenProto",
-        .argumentParser, .crypto, .grpc, .lifecycle, .nioCore, .protobuf, .subprocess, .systemPackage,
+        .argumentParser, .crypto, .grpc, .lifecycle, .nioCore, .nioPosix, .protobuf, .subprocess, .systemPackage,
       ],
       small),
     library(

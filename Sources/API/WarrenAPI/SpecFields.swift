@@ -136,6 +136,13 @@ package enum SpecFields {
     }
     let ports = exchange(&spec.task.ports, with: [])
     if !ports.isEmpty { found["ports"] = PortRanges.summary(of: ports) ?? PortRanges.list(of: ports) }
+    let audiences = ports.filter { $0.audience != nil }.map {
+      ($0.audience ?? []).map(\.rawValue).joined(separator: " ")
+    }
+    if !audiences.isEmpty {
+      found["ports.public_on"] = audiences.distinct(by: \.self).map { $0.isEmpty ? "no node" : $0 }.joined(
+        separator: ", ")
+    }
     let resources = [
       "limits": exchange(&spec.task.limits, with: Resources()),
       "reservations": exchange(&spec.task.reservations, with: Resources()),

@@ -80,6 +80,7 @@ struct ProjectPlan {
     // Pull only missing images, so that nodes do not query a registry for an image that was copied from Docker.
     request.intent.pullMissing = true
     request.intent.startExited = false
+    request.intent.fromComposeUp = record.swarm == nil
     // The leader lets the takeover deploy from the node of its record, but a Swarm's is run from anywhere.
     request.intent.ignoreDocker = record.swarm != nil
     for (index, service) in documents.services.enumerated() {
@@ -97,6 +98,9 @@ struct ProjectPlan {
         ? spec.startsAfterCompletion.filter(hasEndedOnDocker) : spec.startsAfter.filter { !isAwaited($0) }
       for list in ServiceSpec.dependencyLists {
         spec[keyPath: list].removeAll(where: dropped.contains)
+      }
+      request.documents.services[index].lifeCycle?.linked.removeAll {
+        !isAwaited($0) && !stoppedServices.contains(spec.name)
       }
       request.documents.services[index].spec = spec
     }

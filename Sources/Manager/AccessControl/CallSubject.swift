@@ -40,7 +40,9 @@ package struct CallSubject: Sendable {
     guard let message else { return }
     targets = (Self.workloads(in: message) ?? Self.data(in: message) ?? Self.settings(in: message))
     switch message {
-    case let request as Warren_V1_ExecRequest: command = request.start.command
+    case let request as Warren_V1_ExecRequest:
+      command = request.start.port == 0 ? request.start.command : ["forward", "\(request.start.port)"]
+    case let request as Warren_V1_ClaimStackRequest: part = "stack \(request.name)"
     case let request as Warren_V1_StartRunRequest:
       command = request.overrides.entrypoint + request.overrides.args
       part = "service \(request.service)"

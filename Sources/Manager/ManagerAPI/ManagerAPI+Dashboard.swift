@@ -121,6 +121,7 @@ extension ManagerAPI {
       $0.name = call.callerName
       $0.role = (call.context?.role ?? .admin).wire
       $0.browser = call.isBrowser
+      $0.nodeID = identity.node.rawValue
       $0.methods = RPCPolicy.methods(for: role, isBrowser: call.isBrowser)
       if let login = call.context, login.isBrowser {
         $0.renewAt = login.renewalTime.wire

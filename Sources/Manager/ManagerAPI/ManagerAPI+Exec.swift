@@ -16,7 +16,11 @@ extension ManagerAPI {
           .invalidArgument, "the call does not begin with start; it says what to run and where; send it first")
       }
       let command = try Self.command(start)
-      let task = try target(of: start, in: try await currentView())
+      let view = try await currentView()
+      let task = try target(of: start, in: view)
+      if command.port != nil, let node = task.nodeID.flatMap(view.node), node.description.featureLevel < .release09 {
+        throw WarrenError(.failedPrecondition, "node \(node.id) cannot forward a port; upgrade Warren there")
+      }
       // A second `start` message is treated as the end of the client's input.
       let input = AsyncStream<ExecInput> {
         while let message = try? await requests.next() {
@@ -33,7 +37,11 @@ extension ManagerAPI {
   }
 
   private static func command(_ start: Warren_V1_ExecStart) throws(WarrenError) -> ExecCommand {
-    if start.command.isEmpty || start.command[0].isEmpty {
+    if start.port != 0 {
+      guard start.port <= UInt16.max, start.command.isEmpty else {
+        throw WarrenError(.invalidArgument, "the port is not valid; give one from 1 to 65535, and no command")
+      }
+    } else if start.command.isEmpty || start.command[0].isEmpty {
       throw WarrenError(
         .invalidArgument, "no command is given; there is nothing to run; name a program of the container after --")
     }
@@ -69,7 +77,7 @@ extension ManagerAPI {
     guard let task = (reached.isEmpty ? running : reached).min(by: { $0.listingKey < $1.listingKey }) else {
       throw WarrenError(
         .failedPrecondition,
-        "service \(service.spec.name) has no running task; there is nothing to run the command in; see: warren service ps \(service.spec.name)"
+        "service \(service.spec.name) has no running task; there is no container to enter; see: warren service ps \(service.spec.name)"
       )
     }
     return task

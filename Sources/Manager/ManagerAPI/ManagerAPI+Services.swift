@@ -26,6 +26,10 @@ extension ManagerAPI {
         return (try transaction.service(of: record, id: record.objectID), [])
       }
       var service = try ServiceCreation.createService(id: id, spec: spec, in: &transaction)
+      if !request.preferredNodeID.isEmpty {
+        service.portNode = NodeID(request.preferredNodeID)
+        try transaction.put(service)
+      }
       if request.noStart {
         try ServiceCreation.withholdStart(of: &service, in: &transaction)
       } else {
@@ -66,6 +70,7 @@ extension ManagerAPI {
         "UpdateService", requestID: request.requestID, object: old.id.rawValue, previousReplicas: previousReplicas)
       let plan = dataPlan(survey, localNode: request.localNodeID)
       let data = try plan.apply(to: old.id, releasingPins: request.releasePins, in: &transaction)
+      try Scripts.mark(inStack: new.spec.stack, in: &transaction)
       return (new, previousReplicas, data + (try IngressRules.claimHosts(of: [old.id], in: &transaction)))
     }
     let view = store.view

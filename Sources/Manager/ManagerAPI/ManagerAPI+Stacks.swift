@@ -85,6 +85,15 @@ extension ManagerAPI {
     }
   }
 
+  package func claimStack(
+    request: Warren_V1_ClaimStackRequest, context: ServerContext
+  ) async throws -> Warren_V1_ClaimStackResponse {
+    // A deployer's context names its stacks.
+    guard AuthorizedCall.current?.deployer == nil else { return .init() }
+    try await store.update { try StackMachines.claim(request, sealer: sealer, in: &$0) }
+    return .init()
+  }
+
   package func getStackFiles(
     request: Warren_V1_GetStackRequest, context: ServerContext
   ) async throws -> Warren_V1_GetStackFilesResponse {

@@ -101,6 +101,7 @@ struct RPCPolicy: Sendable {
     "ServiceLogs": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
 
     "GetStack": RPCPolicy(.admins, .viewers, .deployers, .browsers),
+    "ClaimStack": RPCPolicy(.admins, .deployers, .changes("stack claim")),
     "ListStacks": RPCPolicy(.admins, .viewers, .deployers),
     // Not in the audit log, which a timer would fill. The deploys of a pass are in it.
     "FollowCheckout": RPCPolicy(.admins),

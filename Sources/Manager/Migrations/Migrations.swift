@@ -18,6 +18,7 @@ package enum Migrations {
     Migration(6, "name-copied-paths") { view, _ in DataAdoption.stepsForUnmountedCopies(in: view) },
     Migration(7, "seal-credentials", steps: CredentialSealing.steps),
     Migration(8, "track-restore") { _, _ in [trackRestore] },
+    Migration(9, "keep-public-nodes") { view, _ in FormerPorts.steps(in: view) },
   ]
 
   /// Returns when the store is migrated, or the task is cancelled.

@@ -64,7 +64,7 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package init(id: ClusterID) { self.id = id }
 
   /// The number of the last entry in the list of `Migrations`.
-  package static let latestMigration: UInt32 = 8
+  package static let latestMigration: UInt32 = 9
 
   /// The maximum length of `removedKeys`. Each node has up to two keys.
   private static let mostRemovedKeys = 512

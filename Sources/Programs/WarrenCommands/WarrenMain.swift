@@ -10,33 +10,32 @@ import ProgramSupport
 /// The entry point: parses and runs a command, and turns an error into one line and an exit status.
 package enum WarrenMain {
   package static func run(_ commandLine: [String]) async -> Never {
-    let environment = Environment.process
-    let link = DockerLink(
-      commandLine, dockerHost: environment["DOCKER_HOST"], dockerContext: environment["DOCKER_CONTEXT"])
-    let arguments = link.arguments
     // Use `_exit`, because `exit` lets libraries such as swift-subprocess wait for their threads. No output is
     // buffered, so none is lost. Ignore SIGPIPE so that a closed pipe does not abort the command; see `Terminal.write`.
     signal(SIGPIPE, SIG_IGN)
-    if arguments == ["--version"] {
-      Terminal.line(WarrenCommand.version)
-      _exit(Terminal.exitCode(after: 0))
-    }
-    let asksForHelp = arguments.contains { ["help", "-h", "--help"].contains($0) }
-    let status = await ClusterTarget.$dockerHost.withValue(link.remoteHost) {
-      await ParseScope.$showsTitles.withValue(asksForHelp) { await execute(arguments) }
-    }
-    _exit(status)
+    let asksForHelp = commandLine.dropFirst().contains { ["help", "-h", "--help"].contains($0) }
+    _exit(await ParseScope.$showsTitles.withValue(asksForHelp) { await execute(commandLine) })
   }
 
   /// - Returns: the exit status.
-  private static func execute(_ typed: [String]) async -> Int32 {
-    var arguments = typed
+  private static func execute(_ commandLine: [String]) async -> Int32 {
+    var arguments = Array(commandLine.dropFirst())
     do {
-      let leading = try LeadingOptions(typed, root: WarrenCommand.self)
+      let environment = Environment.process
+      let link = try DockerLink(
+        commandLine, dockerHost: environment["DOCKER_HOST"], dockerContext: environment["DOCKER_CONTEXT"])
+      arguments = link.arguments
+      if arguments == ["--version"] {
+        Terminal.line(WarrenCommand.version)
+        return Terminal.exitCode(after: 0)
+      }
+      let leading = try LeadingOptions(arguments, root: WarrenCommand.self)
       arguments = leading.arguments
       var command = try await parse(arguments)
       if var command = command as? any AsyncParsableCommand {
-        try await ClusterTarget.$dockerContext.withValue(leading.contextForDocker) { try await command.run() }
+        try await ClusterTarget.$dockerHost.withValue(leading.contextForDocker == nil ? link.host : nil) {
+          try await ClusterTarget.$dockerContext.withValue(leading.contextForDocker) { try await command.run() }
+        }
       } else {
         try command.run()
       }

@@ -14,6 +14,7 @@ package struct TCPListener: Sendable {
     package static let managers = Purpose(words: "listen to other managers", option: "--bind-addr")
     package static let metrics = Purpose(words: "serve metrics and health", option: "--metrics-addr")
     package static let dashboard = Purpose(words: "serve the dashboard", option: "--port")
+    package static let forward = Purpose(words: "forward the port", option: "LOCAL:PORT")
     package static let managersDashboard = Purpose(words: "serve the dashboard", option: "--listen")
   }
 

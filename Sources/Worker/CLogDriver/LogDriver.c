@@ -41,6 +41,8 @@ struct settings {
   int64_t most_bytes;
   int64_t most_files;
   char *directory;
+  /// Whether the output is read and dropped.
+  bool discards;
   /// NULL if the output does not go to journald.
   const char *journal_fields;
   /// NULL if the output does not go to a GELF receiver.
@@ -91,6 +93,8 @@ static bool parse_settings(const char *text, struct settings *settings) {
   if (strncmp(end, gelf, strlen(gelf)) == 0) {
     settings->gelf = parse_gelf(end + strlen(gelf));
     if (!settings->gelf) return false;
+  } else if (strcmp(end, "\nnone") == 0) {
+    settings->discards = true;
   } else if (*end) {
     settings->journal_fields = end + 1;
   }
@@ -172,6 +176,8 @@ static int run(const struct settings *settings) {
     .journal = {.fields = settings->journal_fields, .descriptor = -1},
     .gelf = settings->gelf,
   };
+  // A closed file takes no records.
+  if (settings->discards) log_file_close(&driver.file);
   for (int pipe = STDOUT_PIPE; pipe <= STDERR_PIPE; pipe++) {
     // A container's process that has dropped its privileges may reopen the pipe as /dev/stdout.
     fchmod(pipe, 0666);

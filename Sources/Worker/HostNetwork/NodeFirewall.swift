@@ -9,6 +9,8 @@ package actor NodeFirewall {
   private let forwarding: Forwarding
   private let logger: Logger
   private var forwardingRules = ""
+  /// Known from the first task or update, and so before any port is published.
+  private var node: NodeID?
   /// The local tasks that serve on published ports, by container id.
   private var published: [String: PublishedTask] = [:]
   /// The tasks on other nodes that serve routing-mesh ports, by service.
@@ -51,6 +53,7 @@ package actor NodeFirewall {
   /// - Parameter task: nil releases the container's reservation.
   package func reservePorts(of task: ClusterTask?, for id: String) async {
     let new = task.flatMap { $0.spec.ports.isEmpty && $0.spec.network != .host ? nil : $0 }
+    node = task?.nodeID ?? node
     stopping.remove(id)
     if exchange(&portUsers[id], with: new) != nil || new != nil { updateReservations() }
     // Wait for the IPv6 relay to close the previous task's ports, which a host-network task may need to bind.
@@ -79,9 +82,9 @@ package actor NodeFirewall {
     guard let relay, isRestored else { return }
     let exempt = hostNetworkServices
     let tasks = portUsers.values.filter { !exempt.contains($0.serviceID) }
-    let local = tasks.flatMap { task in task.spec.ports.compactMap { RelayedPort($0, of: task) } }
+    let local = tasks.flatMap { task in task.spec.ports.compactMap { RelayedPort($0, of: task, on: node) } }
     let remotePorts = remote.filter { !exempt.contains($0.key) }.values.joined().flatMap(\.ports)
-    let meshed = remotePorts.compactMap { RelayedPort($0, of: nil) }
+    let meshed = remotePorts.compactMap { RelayedPort($0, of: nil, on: node) }
     // If two tasks share a port, prefer no PROXY header: during a proxy update, the old task may not understand it.
     let ports = Set(
       (local.sorted { !$0.sendsHeader && $1.sendsHeader } + meshed).distinct { "\($0.address) \($0.port) \($0.isUDP)" })
@@ -152,6 +155,7 @@ package actor NodeFirewall {
   /// Applies the update to the cluster network's rules.
   /// - Parameter isDeferred: delays the write until `restore`, when the published ports are known.
   package func apply(_ update: RoutingUpdate, isDeferred: Bool = false) async throws {
+    node = update.node
     let remoteBefore = remote
     let before = targets
     let departed = cluster.apply(update)
@@ -239,7 +243,7 @@ package actor NodeFirewall {
 
   private var portScript: String {
     let proxies = published.filter { portUsers[$0.key].map { $0.isIngressProxy && $0.spec.trustsLoopback } == true }
-    return portRules.script(publishing: targets, trustingLoopback: proxies.map(\.value.address))
+    return portRules.script(publishing: targets, trustingLoopback: proxies.map(\.value.address), on: node)
   }
 
   private var udpPorts: Set<UInt16> { Self.udpPorts(of: targets) }

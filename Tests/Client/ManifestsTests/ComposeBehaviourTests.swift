@@ -74,10 +74,7 @@ struct ComposeBehaviourTests {
   @Test(arguments: [
     ("command: a & b", "", "first unquoted &"),
     ("secrets: [{source: key, mode: 400}]", "", "means 0620; write 0400"),
-    ("logging: {driver: none}", "", "logs are kept"),
     ("pull_policy: daily", "", "pulled by age"), ("pull_policy: every_12h", "", "pulled by age"),
-    ("", "driver_opts: {com.docker.network.bridge.enable_icc: 'false'}", "reach each other"),
-    ("", "driver_opts: {com.docker.network.bridge.enable_ip_masquerade: 0}", "internal: true"),
     ("", "ipam: {config: [{subnet: 172.28.0.0/24}]}", "trusts this subnet"),
   ]) func aSettingWithASurprisingEffectGetsAWarning(_ service: String, _ network: String, _ text: String) throws {
     let set = try Documents().stack(file(service, network: network))
@@ -102,5 +99,28 @@ struct ComposeBehaviourTests {
   ]) func aMalformedComposeValueIsAnError(_ service: String, _ network: String, _ text: String) {
     let error = #expect(throws: DocumentError.self) { try Documents().stack(file(service, network: network)) }
     #expect(error?.message.contains(text) == true)
+  }
+
+  @Test(arguments: [
+    ("", "driver_opts: {com.docker.network.bridge.enable_icc: 'false'}", "reach each other"),
+    ("", "driver_opts: {com.docker.network.bridge.enable_ip_masquerade: 0}", "internal: true"),
+    ("pre_start: [{command: a, volumes: [/data]}]", "", "make the step a service"),
+  ]) func aKeyThatCannotBeObeyedIsRefused(_ service: String, _ network: String, _ text: String) throws {
+    let set = try Documents().stack(file(service, network: network))
+    #expect(set.unsupported.count == 1 && set.unsupported[0].message.contains(text))
+  }
+
+  @Test func aStepInheritsItsServicesKeysAndMayOverrideThem() throws {
+    let steps = "[{command: a}, {command: b, user: root, read_only: false, cap_add: [CHOWN], entrypoint: []}]"
+    let keys = "user: '70', read_only: true, entrypoint: [e], cap_add: [KILL], mem_limit: 64m, pre_start: \(steps)"
+    let service = ClusterService(id: "s", spec: try Documents().stack(file(keys, network: "")).services[0].spec)
+    let tasks = [1, 2].map { step in
+      var run = TaskRun()
+      run.step = step
+      return ClusterTask(id: "t", run, of: service, at: .epoch).spec
+    }
+    #expect(tasks.map(\.container.user) == ["70", "root"] && tasks.map(\.container.readOnly) == [true, false])
+    #expect(tasks.map(\.container.entrypoint) == [["e"], []] && tasks.map(\.container.capAdd.count) == [1, 2])
+    #expect(tasks.allSatisfy { $0.limits.memoryBytes == 64 << 20 })
   }
 }

@@ -27,6 +27,15 @@ import Testing
     decisions.map { if case .restart(let delay) = $0 { delay.components.seconds } else { -1 } }
   }
 
+  @Test func dockersDelaysBeginAtATenthOfASecondAndAreResetAfterTenSeconds() {
+    var decider = RestartDecider()
+    let decisions = [0, 9, 9, 11].map {
+      decider.attemptEnded(
+        .exited(code: 1), ranFor: .seconds($0), policy: Self.policy(), hasDockersDelays: true, now: .epoch)
+    }
+    #expect(decisions == [100, 200, 400, 100].map { .restart(after: .milliseconds($0)) })
+  }
+
   @Test func theRestartDelayDoublesUpToAMinute() {
     #expect(
       Self.delays(Self.decisions(9, .exited(code: 1), policy: Self.policy())) == [1, 2, 4, 8, 16, 32, 60, 60, 60])

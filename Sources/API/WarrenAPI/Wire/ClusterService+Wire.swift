@@ -24,6 +24,8 @@ extension ClusterService {
     scheduleState = ScheduleState(wire: wire.scheduleState)
     if !wire.portNodeID.isEmpty { portNode = NodeID(wire.portNodeID) }
     if !wire.spareImageNodeID.isEmpty { spareImageNode = NodeID(wire.spareImageNodeID) }
+    isScript = wire.script
+    guardsPrivateNames = wire.guardsPrivateNames
     unknown = UnknownFields(of: wire)
   }
 
@@ -55,6 +57,8 @@ extension ClusterService {
     if scheduleState != ScheduleState() { message.scheduleState = scheduleState.wire }
     message.portNodeID = portNode?.rawValue ?? ""
     message.spareImageNodeID = spareImageNode?.rawValue ?? ""
+    message.script = isScript
+    message.guardsPrivateNames = guardsPrivateNames
     message.restore(unknown)
     return message
   }

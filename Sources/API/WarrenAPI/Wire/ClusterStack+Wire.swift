@@ -18,6 +18,8 @@ extension ClusterStack {
     imageChecks = wire.imageChecks.map(ImageCheck.init(wire:))
     downServices = wire.downServices.map(DownService.init(wire:))
     downDeploy = wire.downDeploy
+    isProject = wire.project
+    machines = wire.machines
     if wire.hasSource { source = StackSource(wire: wire.source) }
     unknown = UnknownFields(of: wire)
   }
@@ -38,6 +40,8 @@ extension ClusterStack {
       $0.imageChecks = imageChecks.map(\.wire)
       $0.downServices = downServices.map(\.wire)
       $0.downDeploy = downDeploy
+      $0.project = isProject
+      $0.machines = machines
       if let source { $0.source = source.wire }
       $0.restore(unknown)
     }

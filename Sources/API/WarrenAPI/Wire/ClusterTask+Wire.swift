@@ -22,6 +22,7 @@ extension ClusterTask {
     rollbackImage = wire.rollbackImage
     startsAfter = wire.startsAfter
     startsAfterHealthy = wire.startsAfterHealthy
+    isScript = wire.script
     address = IPv4Address(wire.address)
     (volumes, volumeNote) = (wire.volumes.map(VolumeBinding.init(wire:)), wire.volumeNote)
     (expandedHostname, lingers) = (wire.hostname, wire.lingers)
@@ -59,6 +60,7 @@ extension ClusterTask {
       $0.rollbackImage = rollbackImage
       $0.startsAfter = startsAfter
       $0.startsAfterHealthy = startsAfterHealthy
+      $0.script = isScript
       $0.address = address?.description ?? ""
       $0.volumes = volumes.map(\.wire)
       $0.volumeNote = volumeNote

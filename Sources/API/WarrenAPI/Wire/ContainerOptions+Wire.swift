@@ -83,6 +83,7 @@ extension LifecycleHook {
     env = wire.env
     image = wire.image
     isPrivileged = wire.privileged
+    if wire.hasSettings { settings = StepSettings(wire: wire.settings) }
   }
 
   var wire: Warren_V1_LifecycleHook {
@@ -93,6 +94,33 @@ extension LifecycleHook {
       $0.env = env
       $0.image = image
       $0.privileged = isPrivileged
+      if let settings { $0.settings = settings.wire }
+    }
+  }
+}
+
+extension StepSettings {
+  init(wire: Warren_V1_StepSettings) {
+    self.init()
+    if wire.entrypointSet { entrypoint = wire.entrypoint }
+    isPrivileged = wire.privileged
+    readOnly = wire.readOnly
+    capAdd = wire.capAdd
+    capDrop = wire.capDrop
+    groups = wire.groups
+    limits = Resources(wire: wire.limits)
+  }
+
+  var wire: Warren_V1_StepSettings {
+    .with {
+      $0.entrypoint = entrypoint ?? []
+      $0.entrypointSet = entrypoint != nil
+      $0.privileged = isPrivileged
+      $0.readOnly = readOnly
+      $0.capAdd = capAdd
+      $0.capDrop = capDrop
+      $0.groups = groups
+      $0.limits = limits.wire
     }
   }
 }

@@ -11,6 +11,7 @@ extension ExecCommand {
     user = wire.user
     tty = wire.tty
     isDetached = wire.detach
+    if wire.port != 0 { port = UInt16(clamping: wire.port) }
     size = wire.hasSize ? TerminalSize(wire: wire.size) : nil
   }
 
@@ -23,6 +24,7 @@ extension ExecCommand {
       $0.user = user
       $0.tty = tty
       $0.detach = isDetached
+      $0.port = UInt32(port ?? 0)
       if let size { $0.size = size.wire }
     }
   }

@@ -10,6 +10,7 @@ extension IngressSettings {
     image = wire.image
     constraints = wire.constraints
     trustedProxies = wire.trustedProxies
+    privateClients = wire.privateClients
     address = FloatingAddress(wire: wire.address)
     unknown = UnknownFields(of: wire)
   }
@@ -22,6 +23,7 @@ extension IngressSettings {
       $0.image = image
       $0.constraints = constraints
       $0.trustedProxies = trustedProxies
+      $0.privateClients = privateClients
       if let address { $0.address = address.wire }
       $0.restore(unknown)
     }
@@ -56,6 +58,8 @@ extension IngressRecord {
       route.plainHosts = message.plainHosts.compactMap { try? HTTPSName(wire: $0) }
       route.usesGRPC = message.grpc
       route.isBehindProxy = message.behindProxy
+      route.privateRules = message.privateRules
+      route.privateClients = message.privateClients
       self = .route(route)
     case .certificate(let message):
       self = .certificate(ProxyCertificate(id: message.id, chain: message.chain, key: message.key))
@@ -80,6 +84,8 @@ extension IngressRecord {
         $0.route.plainHosts = route.plainHosts.map(\.wire)
         $0.route.grpc = route.usesGRPC
         $0.route.behindProxy = route.isBehindProxy
+        $0.route.privateRules = route.privateRules
+        $0.route.privateClients = route.privateClients
       case .certificate(let certificate):
         $0.certificate.id = certificate.id
         $0.certificate.chain = certificate.chain

@@ -9,6 +9,8 @@ extension PublishedPort {
     isMesh = wire.mesh
     isAssigned = wire.assigned
     servesIPv6 = wire.ipv6
+    if wire.hasPublic { isPublic = wire.public }
+    if wire.hasPublicNodes { publicNodes = wire.publicNodes.nodeIds.map { NodeID($0) } }
     unknown = UnknownFields(of: wire)
   }
 
@@ -21,6 +23,8 @@ extension PublishedPort {
       $0.mesh = isMesh
       $0.assigned = isAssigned
       $0.ipv6 = servesIPv6
+      if let isPublic { $0.public = isPublic }
+      if let publicNodes { $0.publicNodes = .with { $0.nodeIds = publicNodes.map(\.rawValue) } }
       $0.restore(unknown)
     }
   }

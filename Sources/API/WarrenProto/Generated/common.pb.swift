@@ -144,6 +144,9 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
   /// Warren gives one of its own ports to the service
   case portYielded // = 30
 
+  /// where a port answers public clients; only for a client that sends life_cycle
+  case portAudience // = 31
+
   /// the ingress cannot serve one of its host names
   case notPublished // = 140
 
@@ -197,6 +200,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case 17: self = .dataFound
     case 18: self = .fileUnreadable
     case 30: self = .portYielded
+    case 31: self = .portAudience
     case 40: self = .portTaken
     case 41: self = .notBuilt
     case 42: self = .overwritten
@@ -234,6 +238,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case .dataFound: return 17
     case .fileUnreadable: return 18
     case .portYielded: return 30
+    case .portAudience: return 31
     case .portTaken: return 40
     case .notBuilt: return 41
     case .overwritten: return 42
@@ -272,6 +277,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     .fileUnreadable,
     .standby,
     .portYielded,
+    .portAudience,
     .notPublished,
     .portTaken,
     .notBuilt,
@@ -681,7 +687,7 @@ nonisolated extension Warren_V1_Protocol: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension Warren_V1_FindingKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{1}FINDING_KIND_FILE_UNREADABLE\0\u{2}\u{c}FINDING_KIND_PORT_YIELDED\0\u{2}\u{a}FINDING_KIND_PORT_TAKEN\0\u{1}FINDING_KIND_NOT_BUILT\0\u{1}FINDING_KIND_OVERWRITTEN\0\u{1}FINDING_KIND_LIFE_CYCLE_CHANGED\0\u{1}FINDING_KIND_BUILD_REPLACED\0\u{1}FINDING_KIND_LEFT_IN_DOCKER\0\u{2}\u{5}FINDING_KIND_DRILL_HEALTHY\0\u{1}FINDING_KIND_DRILL_STARTED\0\u{1}FINDING_KIND_DRILL_SKIPPED\0\u{2}0FINDING_KIND_STANDBY\0\u{2}(FINDING_KIND_NOT_PUBLISHED\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{1}FINDING_KIND_FILE_UNREADABLE\0\u{2}\u{c}FINDING_KIND_PORT_YIELDED\0\u{1}FINDING_KIND_PORT_AUDIENCE\0\u{2}\u{9}FINDING_KIND_PORT_TAKEN\0\u{1}FINDING_KIND_NOT_BUILT\0\u{1}FINDING_KIND_OVERWRITTEN\0\u{1}FINDING_KIND_LIFE_CYCLE_CHANGED\0\u{1}FINDING_KIND_BUILD_REPLACED\0\u{1}FINDING_KIND_LEFT_IN_DOCKER\0\u{2}\u{5}FINDING_KIND_DRILL_HEALTHY\0\u{1}FINDING_KIND_DRILL_STARTED\0\u{1}FINDING_KIND_DRILL_SKIPPED\0\u{2}0FINDING_KIND_STANDBY\0\u{2}(FINDING_KIND_NOT_PUBLISHED\0")
 }
 
 nonisolated extension Warren_V1_Severity: SwiftProtobuf._ProtoNameProviding {

@@ -337,6 +337,9 @@ package nonisolated struct Warren_V1_GetCallerResponse: Sendable {
   /// Clears the value of `renewAt`. Subsequent reads from it will return its default value.
   package mutating func clearRenewAt() {self._renewAt = nil}
 
+  /// of the manager that answers
+  package var nodeID: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -843,7 +846,7 @@ nonisolated extension Warren_V1_GetCallerRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_GetCallerResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetCallerResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}role\0\u{1}browser\0\u{1}methods\0\u{3}expires_at\0\u{3}renew_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}role\0\u{1}browser\0\u{1}methods\0\u{3}expires_at\0\u{3}renew_at\0\u{3}node_id\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -857,6 +860,7 @@ nonisolated extension Warren_V1_GetCallerResponse: SwiftProtobuf.Message, SwiftP
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.methods) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._expiresAt) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._renewAt) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       default: break
       }
     }
@@ -885,6 +889,9 @@ nonisolated extension Warren_V1_GetCallerResponse: SwiftProtobuf.Message, SwiftP
     try { if let v = self._renewAt {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     } }()
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -895,6 +902,7 @@ nonisolated extension Warren_V1_GetCallerResponse: SwiftProtobuf.Message, SwiftP
     if lhs.methods != rhs.methods {return false}
     if lhs._expiresAt != rhs._expiresAt {return false}
     if lhs._renewAt != rhs._renewAt {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -51,6 +51,9 @@ package nonisolated struct Warren_V1_IngressSettings: Sendable {
   /// CIDR; they may set a client's address and scheme
   package var trustedProxies: [String] = []
 
+  /// CIDR; further clients that get the private names
+  package var privateClients: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -167,6 +170,11 @@ package nonisolated struct Warren_V1_EnableIngressRequest: Sendable {
   package var hasAddress: Bool {self._address != nil}
   /// Clears the value of `address`. Subsequent reads from it will return its default value.
   package mutating func clearAddress() {self._address = nil}
+
+  /// replace the present ones
+  package var privateClients: [String] = []
+
+  package var clearPrivateClients_p: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -323,7 +331,7 @@ fileprivate nonisolated let _protobuf_package = "warren.v1"
 
 nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".IngressSettings"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0\u{3}trusted_proxies\0\u{2}Z\u{2}address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0\u{3}trusted_proxies\0\u{3}private_clients\0\u{2}Y\u{2}address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -337,6 +345,7 @@ nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftPro
       case 4: try { try decoder.decodeSingularStringField(value: &self.image) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.constraints) }()
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.trustedProxies) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.privateClients) }()
       case 160: try { try decoder.decodeSingularMessageField(value: &self._address) }()
       default: break
       }
@@ -366,6 +375,9 @@ nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftPro
     if !self.trustedProxies.isEmpty {
       try visitor.visitRepeatedStringField(value: self.trustedProxies, fieldNumber: 6)
     }
+    if !self.privateClients.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.privateClients, fieldNumber: 7)
+    }
     try { if let v = self._address {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
     } }()
@@ -380,6 +392,7 @@ nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftPro
     if lhs.constraints != rhs.constraints {return false}
     if lhs._address != rhs._address {return false}
     if lhs.trustedProxies != rhs.trustedProxies {return false}
+    if lhs.privateClients != rhs.privateClients {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -481,7 +494,7 @@ nonisolated extension Warren_V1_IngressHost: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EnableIngressRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0\u{3}clear_constraints\0\u{3}trusted_proxies\0\u{3}clear_trusted_proxies\0\u{2}X\u{2}address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0\u{3}clear_constraints\0\u{3}trusted_proxies\0\u{3}clear_trusted_proxies\0\u{3}private_clients\0\u{3}clear_private_clients\0\u{2}V\u{2}address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -497,6 +510,8 @@ nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, Swi
       case 6: try { try decoder.decodeSingularBoolField(value: &self.clearConstraints_p) }()
       case 7: try { try decoder.decodeRepeatedStringField(value: &self.trustedProxies) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.clearTrustedProxies_p) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.privateClients) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.clearPrivateClients_p) }()
       case 160: try { try decoder.decodeSingularStringField(value: &self._address) }()
       default: break
       }
@@ -532,6 +547,12 @@ nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, Swi
     if self.clearTrustedProxies_p != false {
       try visitor.visitSingularBoolField(value: self.clearTrustedProxies_p, fieldNumber: 8)
     }
+    if !self.privateClients.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.privateClients, fieldNumber: 9)
+    }
+    if self.clearPrivateClients_p != false {
+      try visitor.visitSingularBoolField(value: self.clearPrivateClients_p, fieldNumber: 10)
+    }
     try { if let v = self._address {
       try visitor.visitSingularStringField(value: v, fieldNumber: 160)
     } }()
@@ -548,6 +569,8 @@ nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, Swi
     if lhs.trustedProxies != rhs.trustedProxies {return false}
     if lhs.clearTrustedProxies_p != rhs.clearTrustedProxies_p {return false}
     if lhs._address != rhs._address {return false}
+    if lhs.privateClients != rhs.privateClients {return false}
+    if lhs.clearPrivateClients_p != rhs.clearPrivateClients_p {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

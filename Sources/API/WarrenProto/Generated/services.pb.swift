@@ -299,6 +299,18 @@ package nonisolated struct Warren_V1_Service: @unchecked Sendable {
     set {_uniqueStorage()._newImageTried = newValue}
   }
 
+  /// it is in a project, and serves nothing
+  package var script: Bool {
+    get {_storage._script}
+    set {_uniqueStorage()._script = newValue}
+  }
+
+  /// only private clients get its private host names
+  package var guardsPrivateNames: Bool {
+    get {_storage._guardsPrivateNames}
+    set {_uniqueStorage()._guardsPrivateNames = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -659,6 +671,9 @@ package nonisolated struct Warren_V1_CreateServiceRequest: Sendable {
 
   /// its tasks are placed, and wait for a start
   package var noStart: Bool = false
+
+  /// for the first replica
+  package var preferredNodeID: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1199,7 +1214,7 @@ nonisolated extension Warren_V1_RolloutState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Service"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0\u{3}image_check\0\u{1}state\0\u{3}spare_image_node_id\0\u{3}unprepared_revisions\0\u{3}project_labels\0\u{3}new_image_tried\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0\u{3}image_check\0\u{1}state\0\u{3}spare_image_node_id\0\u{3}unprepared_revisions\0\u{3}project_labels\0\u{3}new_image_tried\0\u{1}script\0\u{3}guards_private_names\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1227,6 +1242,8 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
     var _unpreparedRevisions: [UInt64] = []
     var _projectLabels: Dictionary<String,String> = [:]
     var _newImageTried: Bool = false
+    var _script: Bool = false
+    var _guardsPrivateNames: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1262,6 +1279,8 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       _unpreparedRevisions = source._unpreparedRevisions
       _projectLabels = source._projectLabels
       _newImageTried = source._newImageTried
+      _script = source._script
+      _guardsPrivateNames = source._guardsPrivateNames
     }
   }
 
@@ -1305,6 +1324,8 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         case 23: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._unpreparedRevisions) }()
         case 24: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._projectLabels) }()
         case 25: try { try decoder.decodeSingularBoolField(value: &_storage._newImageTried) }()
+        case 26: try { try decoder.decodeSingularBoolField(value: &_storage._script) }()
+        case 27: try { try decoder.decodeSingularBoolField(value: &_storage._guardsPrivateNames) }()
         default: break
         }
       }
@@ -1392,6 +1413,12 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._newImageTried != false {
         try visitor.visitSingularBoolField(value: _storage._newImageTried, fieldNumber: 25)
       }
+      if _storage._script != false {
+        try visitor.visitSingularBoolField(value: _storage._script, fieldNumber: 26)
+      }
+      if _storage._guardsPrivateNames != false {
+        try visitor.visitSingularBoolField(value: _storage._guardsPrivateNames, fieldNumber: 27)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1426,6 +1453,8 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._unpreparedRevisions != rhs_storage._unpreparedRevisions {return false}
         if _storage._projectLabels != rhs_storage._projectLabels {return false}
         if _storage._newImageTried != rhs_storage._newImageTried {return false}
+        if _storage._script != rhs_storage._script {return false}
+        if _storage._guardsPrivateNames != rhs_storage._guardsPrivateNames {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1851,7 +1880,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_CreateServiceRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CreateServiceRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{3}request_id\0\u{3}local_node_id\0\u{3}no_start\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{3}request_id\0\u{3}local_node_id\0\u{3}no_start\0\u{3}preferred_node_id\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1863,6 +1892,7 @@ nonisolated extension Warren_V1_CreateServiceRequest: SwiftProtobuf.Message, Swi
       case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.localNodeID) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.noStart) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.preferredNodeID) }()
       default: break
       }
     }
@@ -1885,6 +1915,9 @@ nonisolated extension Warren_V1_CreateServiceRequest: SwiftProtobuf.Message, Swi
     if self.noStart != false {
       try visitor.visitSingularBoolField(value: self.noStart, fieldNumber: 4)
     }
+    if !self.preferredNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.preferredNodeID, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1893,6 +1926,7 @@ nonisolated extension Warren_V1_CreateServiceRequest: SwiftProtobuf.Message, Swi
     if lhs.requestID != rhs.requestID {return false}
     if lhs.localNodeID != rhs.localNodeID {return false}
     if lhs.noStart != rhs.noStart {return false}
+    if lhs.preferredNodeID != rhs.preferredNodeID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1164,6 +1164,41 @@ package nonisolated struct Warren_V1_PublishedPort: Sendable {
   /// a manager sets it for a port that is new
   package var ipv6: Bool = false
 
+  /// x-warren.public, which overrides public_nodes
+  package var `public`: Bool {
+    get {_public ?? false}
+    set {_public = newValue}
+  }
+  /// Returns true if ``public`` has been explicitly set.
+  package var hasPublic: Bool {self._public != nil}
+  /// Clears the value of ``public``. Subsequent reads from it will return its default value.
+  package mutating func clearPublic() {self._public = nil}
+
+  /// a manager sets it; absent = every node answers public clients
+  package var publicNodes: Warren_V1_PublicNodes {
+    get {_publicNodes ?? Warren_V1_PublicNodes()}
+    set {_publicNodes = newValue}
+  }
+  /// Returns true if `publicNodes` has been explicitly set.
+  package var hasPublicNodes: Bool {self._publicNodes != nil}
+  /// Clears the value of `publicNodes`. Subsequent reads from it will return its default value.
+  package mutating func clearPublicNodes() {self._publicNodes = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _public: Bool? = nil
+  fileprivate var _publicNodes: Warren_V1_PublicNodes? = nil
+}
+
+package nonisolated struct Warren_V1_PublicNodes: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var nodeIds: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1543,9 +1578,56 @@ package nonisolated struct Warren_V1_LifecycleHook: Sendable {
   /// only for pre_start; empty = the service's
   package var image: String = String()
 
+  /// only for pre_start; absent = the service's
+  package var settings: Warren_V1_StepSettings {
+    get {_settings ?? Warren_V1_StepSettings()}
+    set {_settings = newValue}
+  }
+  /// Returns true if `settings` has been explicitly set.
+  package var hasSettings: Bool {self._settings != nil}
+  /// Clears the value of `settings`. Subsequent reads from it will return its default value.
+  package mutating func clearSettings() {self._settings = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _settings: Warren_V1_StepSettings? = nil
+}
+
+package nonisolated struct Warren_V1_StepSettings: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var entrypoint: [String] = []
+
+  package var entrypointSet: Bool = false
+
+  package var privileged: Bool = false
+
+  package var readOnly: Bool = false
+
+  package var capAdd: [String] = []
+
+  package var capDrop: [String] = []
+
+  package var groups: [String] = []
+
+  package var limits: Warren_V1_Resources {
+    get {_limits ?? Warren_V1_Resources()}
+    set {_limits = newValue}
+  }
+  /// Returns true if `limits` has been explicitly set.
+  package var hasLimits: Bool {self._limits != nil}
+  /// Clears the value of `limits`. Subsequent reads from it will return its default value.
+  package mutating func clearLimits() {self._limits = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _limits: Warren_V1_Resources? = nil
 }
 
 /// A container's use of a secret or a config.
@@ -1662,6 +1744,9 @@ package nonisolated struct Warren_V1_RestartPolicy: Sendable {
   package var hasWindow: Bool {self._window != nil}
   /// Clears the value of `window`. Subsequent reads from it will return its default value.
   package mutating func clearWindow() {self._window = nil}
+
+  /// the service is in a project, and its file has no restart policy
+  package var unstated: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2871,7 +2956,7 @@ nonisolated extension Warren_V1_GRPCProbe: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_PublishedPort: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PublishedPort"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}host_ip\0\u{3}host_port\0\u{3}container_port\0\u{1}protocol\0\u{1}mesh\0\u{1}assigned\0\u{1}ipv6\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}host_ip\0\u{3}host_port\0\u{3}container_port\0\u{1}protocol\0\u{1}mesh\0\u{1}assigned\0\u{1}ipv6\0\u{1}public\0\u{3}public_nodes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2886,12 +2971,18 @@ nonisolated extension Warren_V1_PublishedPort: SwiftProtobuf.Message, SwiftProto
       case 5: try { try decoder.decodeSingularBoolField(value: &self.mesh) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.assigned) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.ipv6) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self._public) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._publicNodes) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.hostIp.isEmpty {
       try visitor.visitSingularStringField(value: self.hostIp, fieldNumber: 1)
     }
@@ -2913,6 +3004,12 @@ nonisolated extension Warren_V1_PublishedPort: SwiftProtobuf.Message, SwiftProto
     if self.ipv6 != false {
       try visitor.visitSingularBoolField(value: self.ipv6, fieldNumber: 7)
     }
+    try { if let v = self._public {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 8)
+    } }()
+    try { if let v = self._publicNodes {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2924,6 +3021,38 @@ nonisolated extension Warren_V1_PublishedPort: SwiftProtobuf.Message, SwiftProto
     if lhs.mesh != rhs.mesh {return false}
     if lhs.assigned != rhs.assigned {return false}
     if lhs.ipv6 != rhs.ipv6 {return false}
+    if lhs._public != rhs._public {return false}
+    if lhs._publicNodes != rhs._publicNodes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_PublicNodes: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PublicNodes"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_ids\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.nodeIds) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.nodeIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.nodeIds, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_PublicNodes, rhs: Warren_V1_PublicNodes) -> Bool {
+    if lhs.nodeIds != rhs.nodeIds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3495,7 +3624,7 @@ nonisolated extension Warren_V1_LivePath: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_LifecycleHook: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LifecycleHook"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}user\0\u{3}working_directory\0\u{1}env\0\u{1}privileged\0\u{1}image\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}user\0\u{3}working_directory\0\u{1}env\0\u{1}privileged\0\u{1}image\0\u{1}settings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3509,12 +3638,17 @@ nonisolated extension Warren_V1_LifecycleHook: SwiftProtobuf.Message, SwiftProto
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.env) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.privileged) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.image) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._settings) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.command.isEmpty {
       try visitor.visitRepeatedStringField(value: self.command, fieldNumber: 1)
     }
@@ -3533,6 +3667,9 @@ nonisolated extension Warren_V1_LifecycleHook: SwiftProtobuf.Message, SwiftProto
     if !self.image.isEmpty {
       try visitor.visitSingularStringField(value: self.image, fieldNumber: 6)
     }
+    try { if let v = self._settings {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3543,6 +3680,76 @@ nonisolated extension Warren_V1_LifecycleHook: SwiftProtobuf.Message, SwiftProto
     if lhs.env != rhs.env {return false}
     if lhs.privileged != rhs.privileged {return false}
     if lhs.image != rhs.image {return false}
+    if lhs._settings != rhs._settings {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StepSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StepSettings"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}entrypoint\0\u{3}entrypoint_set\0\u{1}privileged\0\u{3}read_only\0\u{3}cap_add\0\u{3}cap_drop\0\u{1}groups\0\u{1}limits\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.entrypoint) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.entrypointSet) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.privileged) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.readOnly) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.capAdd) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.capDrop) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.groups) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._limits) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.entrypoint.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.entrypoint, fieldNumber: 1)
+    }
+    if self.entrypointSet != false {
+      try visitor.visitSingularBoolField(value: self.entrypointSet, fieldNumber: 2)
+    }
+    if self.privileged != false {
+      try visitor.visitSingularBoolField(value: self.privileged, fieldNumber: 3)
+    }
+    if self.readOnly != false {
+      try visitor.visitSingularBoolField(value: self.readOnly, fieldNumber: 4)
+    }
+    if !self.capAdd.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.capAdd, fieldNumber: 5)
+    }
+    if !self.capDrop.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.capDrop, fieldNumber: 6)
+    }
+    if !self.groups.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.groups, fieldNumber: 7)
+    }
+    try { if let v = self._limits {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StepSettings, rhs: Warren_V1_StepSettings) -> Bool {
+    if lhs.entrypoint != rhs.entrypoint {return false}
+    if lhs.entrypointSet != rhs.entrypointSet {return false}
+    if lhs.privileged != rhs.privileged {return false}
+    if lhs.readOnly != rhs.readOnly {return false}
+    if lhs.capAdd != rhs.capAdd {return false}
+    if lhs.capDrop != rhs.capDrop {return false}
+    if lhs.groups != rhs.groups {return false}
+    if lhs._limits != rhs._limits {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3735,7 +3942,7 @@ nonisolated extension Warren_V1_Mount: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Warren_V1_RestartPolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestartPolicy"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}condition\0\u{1}delay\0\u{3}max_attempts\0\u{1}window\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}condition\0\u{1}delay\0\u{3}max_attempts\0\u{1}window\0\u{1}unstated\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3747,6 +3954,7 @@ nonisolated extension Warren_V1_RestartPolicy: SwiftProtobuf.Message, SwiftProto
       case 2: try { try decoder.decodeSingularMessageField(value: &self._delay) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.maxAttempts) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._window) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.unstated) }()
       default: break
       }
     }
@@ -3769,6 +3977,9 @@ nonisolated extension Warren_V1_RestartPolicy: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._window {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if self.unstated != false {
+      try visitor.visitSingularBoolField(value: self.unstated, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3777,6 +3988,7 @@ nonisolated extension Warren_V1_RestartPolicy: SwiftProtobuf.Message, SwiftProto
     if lhs._delay != rhs._delay {return false}
     if lhs.maxAttempts != rhs.maxAttempts {return false}
     if lhs._window != rhs._window {return false}
+    if lhs.unstated != rhs.unstated {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -187,6 +187,18 @@ package nonisolated struct Warren_V1_Stack: @unchecked Sendable {
   /// Clears the value of `source`. Subsequent reads from it will return its default value.
   package mutating func clearSource() {_uniqueStorage()._source = nil}
 
+  /// "compose up" or a takeover from Docker created it
+  package var project: Bool {
+    get {_storage._project}
+    set {_uniqueStorage()._project = newValue}
+  }
+
+  /// those that may change it without naming it: node ids, or else host names
+  package var machines: [String] {
+    get {_storage._machines}
+    set {_uniqueStorage()._machines = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -608,6 +620,12 @@ package nonisolated struct Warren_V1_DeployIntent: @unchecked Sendable {
     set {_uniqueStorage()._guardDocker = newValue}
   }
 
+  /// or from a takeover of Docker. A stack that it creates is a project
+  package var fromComposeUp: Bool {
+    get {_storage._fromComposeUp}
+    set {_uniqueStorage()._fromComposeUp = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -660,59 +678,126 @@ package nonisolated struct Warren_V1_ExternalObject: Sendable {
   package init() {}
 }
 
-package nonisolated struct Warren_V1_ServiceChange: Sendable {
+package nonisolated struct Warren_V1_ServiceChange: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var spec: Warren_V1_ServiceSpec {
-    get {_spec ?? Warren_V1_ServiceSpec()}
-    set {_spec = newValue}
+    get {_storage._spec ?? Warren_V1_ServiceSpec()}
+    set {_uniqueStorage()._spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  package var hasSpec: Bool {self._spec != nil}
+  package var hasSpec: Bool {_storage._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  package mutating func clearSpec() {self._spec = nil}
+  package mutating func clearSpec() {_uniqueStorage()._spec = nil}
 
   /// if set, the deploy fails unless the stored service has this version
-  package var version: UInt64 = 0
+  package var version: UInt64 {
+    get {_storage._version}
+    set {_uniqueStorage()._version = newValue}
+  }
 
   /// in its file, for findings
-  package var position: String = String()
+  package var position: String {
+    get {_storage._position}
+    set {_uniqueStorage()._position = newValue}
+  }
 
-  package var relativeMounts: [Warren_V1_RelativeMount] = []
+  package var relativeMounts: [Warren_V1_RelativeMount] {
+    get {_storage._relativeMounts}
+    set {_uniqueStorage()._relativeMounts = newValue}
+  }
 
   /// These apply only to a stack.
-  package var recreate: Bool = false
+  package var recreate: Bool {
+    get {_storage._recreate}
+    set {_uniqueStorage()._recreate = newValue}
+  }
 
   /// a new service is created stopped, and a stopped one stays so
-  package var noStart: Bool = false
+  package var noStart: Bool {
+    get {_storage._noStart}
+    set {_uniqueStorage()._noStart = newValue}
+  }
 
   /// These apply only in a DeployIntent.
-  package var fromCompose: Bool = false
+  package var fromCompose: Bool {
+    get {_storage._fromCompose}
+    set {_uniqueStorage()._fromCompose = newValue}
+  }
 
-  package var statesPullPolicy: Bool = false
+  package var statesPullPolicy: Bool {
+    get {_storage._statesPullPolicy}
+    set {_uniqueStorage()._statesPullPolicy = newValue}
+  }
 
   /// the name of the images that its `build` makes
-  package var buildRepository: String = String()
+  package var buildRepository: String {
+    get {_storage._buildRepository}
+    set {_uniqueStorage()._buildRepository = newValue}
+  }
 
   /// empty keeps the build that is deployed
-  package var builtImage: String = String()
+  package var builtImage: String {
+    get {_storage._builtImage}
+    set {_uniqueStorage()._builtImage = newValue}
+  }
 
   /// The service's networks, by falling gw_priority and then by name.
-  package var gatewayOrder: [String] = []
+  package var gatewayOrder: [String] {
+    get {_storage._gatewayOrder}
+    set {_uniqueStorage()._gatewayOrder = newValue}
+  }
 
   /// its request for GPUs names no driver
-  package var anyGpuVendor: Bool = false
+  package var anyGpuVendor: Bool {
+    get {_storage._anyGpuVendor}
+    set {_uniqueStorage()._anyGpuVendor = newValue}
+  }
 
   /// its replicas are from `deploy.replicas`, so they may share a new path across nodes
-  package var spreadsReplicas: Bool = false
+  package var spreadsReplicas: Bool {
+    get {_storage._spreadsReplicas}
+    set {_uniqueStorage()._spreadsReplicas = newValue}
+  }
+
+  /// only in a stack
+  package var lifeCycle: Warren_V1_ComposeLifeCycle {
+    get {_storage._lifeCycle ?? Warren_V1_ComposeLifeCycle()}
+    set {_uniqueStorage()._lifeCycle = newValue}
+  }
+  /// Returns true if `lifeCycle` has been explicitly set.
+  package var hasLifeCycle: Bool {_storage._lifeCycle != nil}
+  /// Clears the value of `lifeCycle`. Subsequent reads from it will return its default value.
+  package mutating func clearLifeCycle() {_uniqueStorage()._lifeCycle = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _spec: Warren_V1_ServiceSpec? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// What a service's file means with Compose's life cycle, which each service of a project has.
+package nonisolated struct Warren_V1_ComposeLifeCycle: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var allowNewPrivileges: Bool = false
+
+  package var statesRestart: Bool = false
+
+  /// of the node or the service whose network it shares
+  package var hostname: String = String()
+
+  /// the services that its links make it start after
+  package var linked: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// A bind mount of the spec whose source is a path on the client's machine. The managers decide what it becomes.
@@ -1373,6 +1458,38 @@ package nonisolated struct Warren_V1_DeleteStacksRequest: Sendable {
   package init() {}
 }
 
+package nonisolated struct Warren_V1_ClaimStackRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  /// of the client's machine, if that is a node
+  package var nodeID: String = String()
+
+  package var hostname: String = String()
+
+  /// the user gave the name; otherwise it is only that of a directory
+  package var named: Bool = false
+
+  package var dryRun: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_ClaimStackResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Warren_V1_DeleteStacksResponse: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1395,7 +1512,7 @@ nonisolated extension Warren_V1_ServiceEffect: SwiftProtobuf._ProtoNameProviding
 
 nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Stack"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0\u{3}failed_deploys\0\u{1}disowned\0\u{3}sealed_files\0\u{3}files_deploy\0\u{3}image_checks\0\u{3}down_services\0\u{3}down_deploy\0\u{3}data_places\0\u{1}source\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0\u{3}failed_deploys\0\u{1}disowned\0\u{3}sealed_files\0\u{3}files_deploy\0\u{3}image_checks\0\u{3}down_services\0\u{3}down_deploy\0\u{3}data_places\0\u{1}source\0\u{1}project\0\u{1}machines\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1414,6 +1531,8 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _downDeploy: UInt64 = 0
     var _dataPlaces: Dictionary<String,String> = [:]
     var _source: Warren_V1_StackSource? = nil
+    var _project: Bool = false
+    var _machines: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1440,6 +1559,8 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _downDeploy = source._downDeploy
       _dataPlaces = source._dataPlaces
       _source = source._source
+      _project = source._project
+      _machines = source._machines
     }
   }
 
@@ -1474,6 +1595,8 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._downDeploy) }()
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._dataPlaces) }()
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._source) }()
+        case 17: try { try decoder.decodeSingularBoolField(value: &_storage._project) }()
+        case 18: try { try decoder.decodeRepeatedStringField(value: &_storage._machines) }()
         default: break
         }
       }
@@ -1534,6 +1657,12 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
       try { if let v = _storage._source {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
       } }()
+      if _storage._project != false {
+        try visitor.visitSingularBoolField(value: _storage._project, fieldNumber: 17)
+      }
+      if !_storage._machines.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._machines, fieldNumber: 18)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1559,6 +1688,8 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._downDeploy != rhs_storage._downDeploy {return false}
         if _storage._dataPlaces != rhs_storage._dataPlaces {return false}
         if _storage._source != rhs_storage._source {return false}
+        if _storage._project != rhs_storage._project {return false}
+        if _storage._machines != rhs_storage._machines {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2112,7 +2243,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeployIntent"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0\u{1}commit\0\u{1}source\0\u{1}follows\0\u{3}ignore_docker\0\u{3}may_leave_data\0\u{3}guard_docker\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0\u{1}commit\0\u{1}source\0\u{1}follows\0\u{3}ignore_docker\0\u{3}may_leave_data\0\u{3}guard_docker\0\u{3}from_compose_up\0")
 
   fileprivate class _StorageClass {
     var _services: [Warren_V1_ServiceChange] = []
@@ -2127,6 +2258,7 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
     var _ignoreDocker: Bool = false
     var _mayLeaveData: Bool = false
     var _guardDocker: Bool = false
+    var _fromComposeUp: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2149,6 +2281,7 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
       _ignoreDocker = source._ignoreDocker
       _mayLeaveData = source._mayLeaveData
       _guardDocker = source._guardDocker
+      _fromComposeUp = source._fromComposeUp
     }
   }
 
@@ -2179,6 +2312,7 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
         case 10: try { try decoder.decodeSingularBoolField(value: &_storage._ignoreDocker) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._mayLeaveData) }()
         case 12: try { try decoder.decodeSingularBoolField(value: &_storage._guardDocker) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._fromComposeUp) }()
         default: break
         }
       }
@@ -2227,6 +2361,9 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
       if _storage._guardDocker != false {
         try visitor.visitSingularBoolField(value: _storage._guardDocker, fieldNumber: 12)
       }
+      if _storage._fromComposeUp != false {
+        try visitor.visitSingularBoolField(value: _storage._fromComposeUp, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2248,6 +2385,7 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
         if _storage._ignoreDocker != rhs_storage._ignoreDocker {return false}
         if _storage._mayLeaveData != rhs_storage._mayLeaveData {return false}
         if _storage._guardDocker != rhs_storage._guardDocker {return false}
+        if _storage._fromComposeUp != rhs_storage._fromComposeUp {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2354,7 +2492,168 @@ nonisolated extension Warren_V1_ExternalObject: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0\u{1}recreate\0\u{3}no_start\0\u{3}from_compose\0\u{3}states_pull_policy\0\u{3}build_repository\0\u{3}built_image\0\u{3}gateway_order\0\u{3}any_gpu_vendor\0\u{3}spreads_replicas\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0\u{1}recreate\0\u{3}no_start\0\u{3}from_compose\0\u{3}states_pull_policy\0\u{3}build_repository\0\u{3}built_image\0\u{3}gateway_order\0\u{3}any_gpu_vendor\0\u{3}spreads_replicas\0\u{3}life_cycle\0")
+
+  fileprivate class _StorageClass {
+    var _spec: Warren_V1_ServiceSpec? = nil
+    var _version: UInt64 = 0
+    var _position: String = String()
+    var _relativeMounts: [Warren_V1_RelativeMount] = []
+    var _recreate: Bool = false
+    var _noStart: Bool = false
+    var _fromCompose: Bool = false
+    var _statesPullPolicy: Bool = false
+    var _buildRepository: String = String()
+    var _builtImage: String = String()
+    var _gatewayOrder: [String] = []
+    var _anyGpuVendor: Bool = false
+    var _spreadsReplicas: Bool = false
+    var _lifeCycle: Warren_V1_ComposeLifeCycle? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _spec = source._spec
+      _version = source._version
+      _position = source._position
+      _relativeMounts = source._relativeMounts
+      _recreate = source._recreate
+      _noStart = source._noStart
+      _fromCompose = source._fromCompose
+      _statesPullPolicy = source._statesPullPolicy
+      _buildRepository = source._buildRepository
+      _builtImage = source._builtImage
+      _gatewayOrder = source._gatewayOrder
+      _anyGpuVendor = source._anyGpuVendor
+      _spreadsReplicas = source._spreadsReplicas
+      _lifeCycle = source._lifeCycle
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._version) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._position) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._relativeMounts) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._recreate) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._noStart) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._fromCompose) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._statesPullPolicy) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._buildRepository) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._builtImage) }()
+        case 11: try { try decoder.decodeRepeatedStringField(value: &_storage._gatewayOrder) }()
+        case 12: try { try decoder.decodeSingularBoolField(value: &_storage._anyGpuVendor) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._spreadsReplicas) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._lifeCycle) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._spec {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if _storage._version != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._version, fieldNumber: 2)
+      }
+      if !_storage._position.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._position, fieldNumber: 3)
+      }
+      if !_storage._relativeMounts.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._relativeMounts, fieldNumber: 4)
+      }
+      if _storage._recreate != false {
+        try visitor.visitSingularBoolField(value: _storage._recreate, fieldNumber: 5)
+      }
+      if _storage._noStart != false {
+        try visitor.visitSingularBoolField(value: _storage._noStart, fieldNumber: 6)
+      }
+      if _storage._fromCompose != false {
+        try visitor.visitSingularBoolField(value: _storage._fromCompose, fieldNumber: 7)
+      }
+      if _storage._statesPullPolicy != false {
+        try visitor.visitSingularBoolField(value: _storage._statesPullPolicy, fieldNumber: 8)
+      }
+      if !_storage._buildRepository.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._buildRepository, fieldNumber: 9)
+      }
+      if !_storage._builtImage.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._builtImage, fieldNumber: 10)
+      }
+      if !_storage._gatewayOrder.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._gatewayOrder, fieldNumber: 11)
+      }
+      if _storage._anyGpuVendor != false {
+        try visitor.visitSingularBoolField(value: _storage._anyGpuVendor, fieldNumber: 12)
+      }
+      if _storage._spreadsReplicas != false {
+        try visitor.visitSingularBoolField(value: _storage._spreadsReplicas, fieldNumber: 13)
+      }
+      try { if let v = _storage._lifeCycle {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ServiceChange, rhs: Warren_V1_ServiceChange) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._spec != rhs_storage._spec {return false}
+        if _storage._version != rhs_storage._version {return false}
+        if _storage._position != rhs_storage._position {return false}
+        if _storage._relativeMounts != rhs_storage._relativeMounts {return false}
+        if _storage._recreate != rhs_storage._recreate {return false}
+        if _storage._noStart != rhs_storage._noStart {return false}
+        if _storage._fromCompose != rhs_storage._fromCompose {return false}
+        if _storage._statesPullPolicy != rhs_storage._statesPullPolicy {return false}
+        if _storage._buildRepository != rhs_storage._buildRepository {return false}
+        if _storage._builtImage != rhs_storage._builtImage {return false}
+        if _storage._gatewayOrder != rhs_storage._gatewayOrder {return false}
+        if _storage._anyGpuVendor != rhs_storage._anyGpuVendor {return false}
+        if _storage._spreadsReplicas != rhs_storage._spreadsReplicas {return false}
+        if _storage._lifeCycle != rhs_storage._lifeCycle {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ComposeLifeCycle: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ComposeLifeCycle"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}allow_new_privileges\0\u{3}states_restart\0\u{1}hostname\0\u{1}linked\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2362,85 +2661,36 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.position) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.relativeMounts) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.recreate) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.noStart) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.fromCompose) }()
-      case 8: try { try decoder.decodeSingularBoolField(value: &self.statesPullPolicy) }()
-      case 9: try { try decoder.decodeSingularStringField(value: &self.buildRepository) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.builtImage) }()
-      case 11: try { try decoder.decodeRepeatedStringField(value: &self.gatewayOrder) }()
-      case 12: try { try decoder.decodeSingularBoolField(value: &self.anyGpuVendor) }()
-      case 13: try { try decoder.decodeSingularBoolField(value: &self.spreadsReplicas) }()
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.allowNewPrivileges) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.statesRestart) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.hostname) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.linked) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._spec {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if self.version != 0 {
-      try visitor.visitSingularUInt64Field(value: self.version, fieldNumber: 2)
+    if self.allowNewPrivileges != false {
+      try visitor.visitSingularBoolField(value: self.allowNewPrivileges, fieldNumber: 1)
     }
-    if !self.position.isEmpty {
-      try visitor.visitSingularStringField(value: self.position, fieldNumber: 3)
+    if self.statesRestart != false {
+      try visitor.visitSingularBoolField(value: self.statesRestart, fieldNumber: 2)
     }
-    if !self.relativeMounts.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.relativeMounts, fieldNumber: 4)
+    if !self.hostname.isEmpty {
+      try visitor.visitSingularStringField(value: self.hostname, fieldNumber: 3)
     }
-    if self.recreate != false {
-      try visitor.visitSingularBoolField(value: self.recreate, fieldNumber: 5)
-    }
-    if self.noStart != false {
-      try visitor.visitSingularBoolField(value: self.noStart, fieldNumber: 6)
-    }
-    if self.fromCompose != false {
-      try visitor.visitSingularBoolField(value: self.fromCompose, fieldNumber: 7)
-    }
-    if self.statesPullPolicy != false {
-      try visitor.visitSingularBoolField(value: self.statesPullPolicy, fieldNumber: 8)
-    }
-    if !self.buildRepository.isEmpty {
-      try visitor.visitSingularStringField(value: self.buildRepository, fieldNumber: 9)
-    }
-    if !self.builtImage.isEmpty {
-      try visitor.visitSingularStringField(value: self.builtImage, fieldNumber: 10)
-    }
-    if !self.gatewayOrder.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.gatewayOrder, fieldNumber: 11)
-    }
-    if self.anyGpuVendor != false {
-      try visitor.visitSingularBoolField(value: self.anyGpuVendor, fieldNumber: 12)
-    }
-    if self.spreadsReplicas != false {
-      try visitor.visitSingularBoolField(value: self.spreadsReplicas, fieldNumber: 13)
+    if !self.linked.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.linked, fieldNumber: 4)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Warren_V1_ServiceChange, rhs: Warren_V1_ServiceChange) -> Bool {
-    if lhs._spec != rhs._spec {return false}
-    if lhs.version != rhs.version {return false}
-    if lhs.position != rhs.position {return false}
-    if lhs.relativeMounts != rhs.relativeMounts {return false}
-    if lhs.recreate != rhs.recreate {return false}
-    if lhs.noStart != rhs.noStart {return false}
-    if lhs.fromCompose != rhs.fromCompose {return false}
-    if lhs.statesPullPolicy != rhs.statesPullPolicy {return false}
-    if lhs.buildRepository != rhs.buildRepository {return false}
-    if lhs.builtImage != rhs.builtImage {return false}
-    if lhs.gatewayOrder != rhs.gatewayOrder {return false}
-    if lhs.anyGpuVendor != rhs.anyGpuVendor {return false}
-    if lhs.spreadsReplicas != rhs.spreadsReplicas {return false}
+  package static func ==(lhs: Warren_V1_ComposeLifeCycle, rhs: Warren_V1_ComposeLifeCycle) -> Bool {
+    if lhs.allowNewPrivileges != rhs.allowNewPrivileges {return false}
+    if lhs.statesRestart != rhs.statesRestart {return false}
+    if lhs.hostname != rhs.hostname {return false}
+    if lhs.linked != rhs.linked {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3626,6 +3876,75 @@ nonisolated extension Warren_V1_DeleteStacksRequest: SwiftProtobuf.Message, Swif
     if lhs.requestID != rhs.requestID {return false}
     if lhs.now != rhs.now {return false}
     if lhs.down != rhs.down {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ClaimStackRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ClaimStackRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}node_id\0\u{1}hostname\0\u{1}named\0\u{3}dry_run\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.hostname) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.named) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 2)
+    }
+    if !self.hostname.isEmpty {
+      try visitor.visitSingularStringField(value: self.hostname, fieldNumber: 3)
+    }
+    if self.named != false {
+      try visitor.visitSingularBoolField(value: self.named, fieldNumber: 4)
+    }
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ClaimStackRequest, rhs: Warren_V1_ClaimStackRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.hostname != rhs.hostname {return false}
+    if lhs.named != rhs.named {return false}
+    if lhs.dryRun != rhs.dryRun {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ClaimStackResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ClaimStackResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ClaimStackResponse, rhs: Warren_V1_ClaimStackResponse) -> Bool {
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

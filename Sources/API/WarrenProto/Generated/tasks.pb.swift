@@ -637,6 +637,12 @@ package nonisolated struct Warren_V1_Task: @unchecked Sendable {
     set {_uniqueStorage()._nodeDown = newValue}
   }
 
+  /// as in Service
+  package var script: Bool {
+    get {_storage._script}
+    set {_uniqueStorage()._script = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1650,6 +1656,9 @@ package nonisolated struct Warren_V1_ExecStart: Sendable {
   /// the answer is exit code 0 once it has started
   package var detach: Bool = false
 
+  /// in place of a command: stdin and stdout are a TCP connection to this port of the task
+  package var port: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2075,7 +2084,7 @@ nonisolated extension Warren_V1_ServiceControl: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Task"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{3}data_findings\0\u{3}starts_after_healthy\0\u{3}leaves_files\0\u{3}files_of\0\u{3}node_down\0\u{2}\u{7}crashes\0\u{3}failed_on_node\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{3}data_findings\0\u{3}starts_after_healthy\0\u{3}leaves_files\0\u{3}files_of\0\u{3}node_down\0\u{1}script\0\u{2}\u{6}crashes\0\u{3}failed_on_node\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2113,6 +2122,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _leavesFiles: Bool = false
     var _filesOf: String = String()
     var _nodeDown: Bool = false
+    var _script: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2158,6 +2168,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _leavesFiles = source._leavesFiles
       _filesOf = source._filesOf
       _nodeDown = source._nodeDown
+      _script = source._script
     }
   }
 
@@ -2209,6 +2220,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 31: try { try decoder.decodeSingularBoolField(value: &_storage._leavesFiles) }()
         case 32: try { try decoder.decodeSingularStringField(value: &_storage._filesOf) }()
         case 33: try { try decoder.decodeSingularBoolField(value: &_storage._nodeDown) }()
+        case 34: try { try decoder.decodeSingularBoolField(value: &_storage._script) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._crashes) }()
         case 41: try { try decoder.decodeSingularBoolField(value: &_storage._failedOnNode) }()
         default: break
@@ -2322,6 +2334,9 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if _storage._nodeDown != false {
         try visitor.visitSingularBoolField(value: _storage._nodeDown, fieldNumber: 33)
       }
+      if _storage._script != false {
+        try visitor.visitSingularBoolField(value: _storage._script, fieldNumber: 34)
+      }
       try { if let v = _storage._crashes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
@@ -2372,6 +2387,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._leavesFiles != rhs_storage._leavesFiles {return false}
         if _storage._filesOf != rhs_storage._filesOf {return false}
         if _storage._nodeDown != rhs_storage._nodeDown {return false}
+        if _storage._script != rhs_storage._script {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -3879,7 +3895,7 @@ nonisolated extension Warren_V1_ExecRequest: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_ExecStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExecStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}service\0\u{1}command\0\u{1}env\0\u{3}working_directory\0\u{1}user\0\u{1}tty\0\u{1}size\0\u{1}detach\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}service\0\u{1}command\0\u{1}env\0\u{3}working_directory\0\u{1}user\0\u{1}tty\0\u{1}size\0\u{1}detach\0\u{1}port\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3896,6 +3912,7 @@ nonisolated extension Warren_V1_ExecStart: SwiftProtobuf.Message, SwiftProtobuf.
       case 7: try { try decoder.decodeSingularBoolField(value: &self.tty) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._size) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.detach) }()
+      case 10: try { try decoder.decodeSingularUInt32Field(value: &self.port) }()
       default: break
       }
     }
@@ -3933,6 +3950,9 @@ nonisolated extension Warren_V1_ExecStart: SwiftProtobuf.Message, SwiftProtobuf.
     if self.detach != false {
       try visitor.visitSingularBoolField(value: self.detach, fieldNumber: 9)
     }
+    if self.port != 0 {
+      try visitor.visitSingularUInt32Field(value: self.port, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3946,6 +3966,7 @@ nonisolated extension Warren_V1_ExecStart: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.tty != rhs.tty {return false}
     if lhs._size != rhs._size {return false}
     if lhs.detach != rhs.detach {return false}
+    if lhs.port != rhs.port {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

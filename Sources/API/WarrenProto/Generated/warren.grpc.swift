@@ -326,6 +326,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ClaimStack" metadata.
+        package enum ClaimStack: Sendable {
+            /// Request type for "ClaimStack".
+            package typealias Input = Warren_V1_ClaimStackRequest
+            /// Response type for "ClaimStack".
+            package typealias Output = Warren_V1_ClaimStackResponse
+            /// Descriptor for "ClaimStack".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ClaimStack",
+                type: .unary
+            )
+        }
         /// Namespace for "ListStacks" metadata.
         package enum ListStacks: Sendable {
             /// Request type for "ListStacks".
@@ -1612,6 +1625,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             GetStack.descriptor,
             GetStackFiles.descriptor,
             RollBackStack.descriptor,
+            ClaimStack.descriptor,
             ListStacks.descriptor,
             FollowCheckout.descriptor,
             CheckImages.descriptor,
@@ -2110,6 +2124,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_RollBackStackRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RollBackStackResponse>
+
+        /// Handle the "ClaimStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Precedes a command that changes a stack. Refuses if the client may mean another project of that name.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ClaimStackRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ClaimStackResponse` messages.
+        func claimStack(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ClaimStackRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ClaimStackResponse>
 
         /// Handle the "ListStacks" method.
         ///
@@ -4035,6 +4067,24 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse>
 
+        /// Handle the "ClaimStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Precedes a command that changes a stack. Refuses if the client may mean another project of that name.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ClaimStackRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_ClaimStackResponse` message.
+        func claimStack(
+            request: GRPCCore.ServerRequest<Warren_V1_ClaimStackRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_ClaimStackResponse>
+
         /// Handle the "ListStacks" method.
         ///
         /// - Parameters:
@@ -5959,6 +6009,24 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_RollBackStackResponse
 
+        /// Handle the "ClaimStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Precedes a command that changes a stack. Refuses if the client may mean another project of that name.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ClaimStackRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_ClaimStackResponse` to respond with.
+        func claimStack(
+            request: Warren_V1_ClaimStackRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_ClaimStackResponse
+
         /// Handle the "ListStacks" method.
         ///
         /// - Parameters:
@@ -7772,6 +7840,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ClaimStack.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ClaimStackRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ClaimStackResponse>(),
+            handler: { request, context in
+                try await self.claimStack(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.ListStacks.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListStacksRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListStacksResponse>(),
@@ -9080,6 +9159,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RollBackStackResponse> {
         let response = try await self.rollBackStack(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func claimStack(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ClaimStackRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ClaimStackResponse> {
+        let response = try await self.claimStack(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -10446,6 +10536,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse> {
         return GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse>(
             message: try await self.rollBackStack(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func claimStack(
+        request: GRPCCore.ServerRequest<Warren_V1_ClaimStackRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_ClaimStackResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_ClaimStackResponse>(
+            message: try await self.claimStack(
                 request: request.message,
                 context: context
             ),
@@ -12269,6 +12372,29 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RollBackStackResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RollBackStackResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ClaimStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Precedes a command that changes a stack. Refuses if the client may mean another project of that name.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ClaimStackRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ClaimStackRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ClaimStackResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func claimStack<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ClaimStackRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ClaimStackRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ClaimStackResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ClaimStackResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ListStacks" method.
@@ -15045,6 +15171,40 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.RollBackStack.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ClaimStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Precedes a command that changes a stack. Refuses if the client may mean another project of that name.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ClaimStackRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ClaimStackRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ClaimStackResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func claimStack<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ClaimStackRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ClaimStackRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ClaimStackResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ClaimStackResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ClaimStack.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -18745,6 +18905,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "ClaimStack" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Precedes a command that changes a stack. Refuses if the client may mean another project of that name.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ClaimStackRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func claimStack<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ClaimStackRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ClaimStackResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.claimStack(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ClaimStackRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ClaimStackResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "ListStacks" method.
     ///
     /// - Parameters:
@@ -22039,6 +22228,39 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.rollBackStack(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ClaimStack" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Precedes a command that changes a stack. Refuses if the client may mean another project of that name.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func claimStack<Result>(
+        _ message: Warren_V1_ClaimStackRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ClaimStackResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ClaimStackRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.claimStack(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -708,6 +708,12 @@ package nonisolated struct Warren_V1_IngressRoute: Sendable {
   /// port 80 serves the requests that a trusted proxy has received over HTTPS
   package var behindProxy: Bool = false
 
+  /// Traefik's matchers of the names that only private clients get
+  package var privateRules: [String] = []
+
+  /// as in IngressSettings
+  package var privateClients: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3819,7 +3825,7 @@ nonisolated extension Warren_V1_AddressProbe: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_IngressRoute: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".IngressRoute"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_id\0\u{1}name\0\u{3}virtual_ip\0\u{1}hosts\0\u{1}labels\0\u{3}plain_hosts\0\u{1}grpc\0\u{3}behind_proxy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_id\0\u{1}name\0\u{3}virtual_ip\0\u{1}hosts\0\u{1}labels\0\u{3}plain_hosts\0\u{1}grpc\0\u{3}behind_proxy\0\u{3}private_rules\0\u{3}private_clients\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3835,6 +3841,8 @@ nonisolated extension Warren_V1_IngressRoute: SwiftProtobuf.Message, SwiftProtob
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.plainHosts) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.grpc) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.behindProxy) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.privateRules) }()
+      case 10: try { try decoder.decodeRepeatedStringField(value: &self.privateClients) }()
       default: break
       }
     }
@@ -3865,6 +3873,12 @@ nonisolated extension Warren_V1_IngressRoute: SwiftProtobuf.Message, SwiftProtob
     if self.behindProxy != false {
       try visitor.visitSingularBoolField(value: self.behindProxy, fieldNumber: 8)
     }
+    if !self.privateRules.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.privateRules, fieldNumber: 9)
+    }
+    if !self.privateClients.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.privateClients, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3877,6 +3891,8 @@ nonisolated extension Warren_V1_IngressRoute: SwiftProtobuf.Message, SwiftProtob
     if lhs.plainHosts != rhs.plainHosts {return false}
     if lhs.grpc != rhs.grpc {return false}
     if lhs.behindProxy != rhs.behindProxy {return false}
+    if lhs.privateRules != rhs.privateRules {return false}
+    if lhs.privateClients != rhs.privateClients {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -17,6 +17,9 @@ enum DeployRun {
     let isText = format?.isText ?? true
     let stack = request.documents.stack
     try await options.withClient { client in
+      if let stack, !request.documents.isNamed {
+        try await client.claim(stack: stack, isNamed: false, isDryRun: request.isDryRun, options.callOptions)
+      }
       if fromDocker, try await TakeoverRun.run(project: request, client, options, waitOptions: options) { return }
       let deployment = try await Deployment(client, options)
       try await DockerGuard.check(request, among: deployment.nodes, client, options)

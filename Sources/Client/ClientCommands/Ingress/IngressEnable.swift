@@ -38,6 +38,11 @@ struct IngressEnable: AsyncParsableCommand {
       valueName: "cidr"))
   var trustedProxy: [String] = []
   @Flag(help: "Trust no proxy.") var noTrustedProxies = false
+  @Option(
+    help: ArgumentHelp(
+      "A further network that gets names such as nas.lan (repeatable). Replaces earlier ones.", valueName: "cidr"))
+  var privateClient: [String] = []
+  @Flag(help: "Serve those names only to the usual private networks.") var noPrivateClients = false
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -47,6 +52,9 @@ struct IngressEnable: AsyncParsableCommand {
     if noAddress, address != nil { throw ValidationError("give --address or --no-address, not both") }
     if noTrustedProxies, !trustedProxy.isEmpty {
       throw ValidationError("give --trusted-proxy or --no-trusted-proxies, not both")
+    }
+    if noPrivateClients, !privateClient.isEmpty {
+      throw ValidationError("give --private-client or --no-private-clients, not both")
     }
   }
 
@@ -84,6 +92,8 @@ struct IngressEnable: AsyncParsableCommand {
     request.clearConstraints_p = noConstraints
     request.trustedProxies = trustedProxy
     request.clearTrustedProxies_p = noTrustedProxies
+    request.privateClients = privateClient
+    request.clearPrivateClients_p = noPrivateClients
     return request
   }
 
@@ -108,6 +118,9 @@ struct IngressEnable: AsyncParsableCommand {
     ]
     if !settings.trustedProxies.isEmpty {
       lines.append("  Trusted proxies: \(settings.trustedProxies.joined(separator: ", "))")
+    }
+    if !settings.privateClients.isEmpty {
+      lines.append("  Private clients: \(settings.privateClients.joined(separator: ", "))")
     }
     if settings.hasAddress { lines.append("  Address: \(settings.address.ip)" + (holder.map { " on \($0)" } ?? "")) }
     return SafeText.lines(lines.joined(separator: "\n") + "\n")

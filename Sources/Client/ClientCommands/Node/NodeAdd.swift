@@ -72,6 +72,7 @@ struct NodeAdd: AsyncParsableCommand {
         isOutside = try await NodeSetup.join(node, members: members, at: managerAddr, client)
         if nodes.contains(where: { $0.id != node.id }) { try await NodeFirewalls.checkMesh(of: [node.id], client) }
       }
+      try await notePorts(on: node.id, client)
       return node
     }
     guard let name, var known else { return }
@@ -81,6 +82,20 @@ struct NodeAdd: AsyncParsableCommand {
     known.machines[added.id.rawValue] = destination.url
     if added.isManager, !known.ssh.contains(destination.url) { known.ssh.append(destination.url) }
     try ContextDirectory().keep(known, as: name)
+  }
+
+  /// The owner may expect the new node to serve what the others do.
+  private func notePorts(on node: NodeID, _ client: WarrenClient) async throws {
+    let specs = try await client.allServices(.defaults).map { try ServiceSpec(wire: $0.spec) }
+    let closed = specs.compactMap { spec -> String? in
+      let ports = spec.task.ports.filter { $0.isPublic == nil && !$0.answersPublicClients(on: node) }.map(\.hostPort)
+      return ports.isEmpty ? nil : "\(ports.distinct(by: \.self).abridgedList) of \(spec.name)"
+    }
+    if closed.isEmpty { return }
+    Terminal.notes([
+      "on \(node), these ports answer only private clients: \(closed.joined(separator: "; ")); "
+        + "to change that, give a service 'x-warren: {public: true}'"
+    ])
   }
 
   private func check(_ node: PlannedNode, among nodes: [ClusterNode], version: String) throws {

@@ -8,7 +8,7 @@ struct ServiceCommand: AsyncParsableCommand {
     subcommands: [
       ServiceCreate.self, ServiceList.self, ServiceInspect.self, ServicePs.self, ServiceScale.self, ServiceUpdate.self,
       ServiceRollback.self, ServicePause.self, ServiceResume.self, ServicePromote.self, ServiceHistory.self,
-      ServiceLogs.self, ServiceExec.self,
+      ServiceLogs.self, ServiceExec.self, ServiceForward.self,
       ServiceRun.self, ServiceCp.self, ServiceTop.self,
       ServiceRestart.self, ServiceStop.self, ServiceStart.self, ServiceKill.self,
       ServiceDelete.self,

@@ -51,14 +51,8 @@ struct ServiceScale: AsyncParsableCommand {
   }
 
   private func scale(_ name: String, to replicas: Int, _ client: WarrenClient) async throws -> Warren_V1_Service {
-    let request = Warren_V1_UpdateServiceRequest.with {
-      $0.id = name
-      $0.replicas = UInt32(replicas)
-      $0.requestID = newRequestID()
-    }
-    let answer = try await client.call { try await $0.updateService(request, options: options.callOptions) }
+    let answer = try await client.scale(name, to: replicas, options.settings)
     let service = answer.service
-    try [Finding](wire: answer.findings).printAboutData()
     try format.print(
       service, id: service.id,
       text: "✓ Service scaled: \(service.spec.name)\n  Replicas: \(answer.previousReplicas) → \(replicas)\n")

@@ -18,11 +18,17 @@ package enum ClusterTarget: Sendable {
   /// The `--context` given to `warren docker`. Its subcommands accept only Docker's options, so they get the context
   /// through this task-local value.
   @TaskLocal package static var dockerContext: String?
-  /// The daemon that the `docker` link was told to use, unless that is a local one.
-  @TaskLocal package static var dockerHost: String?
+  /// The daemon that `warren docker` or its link was told to use.
+  @TaskLocal package static var dockerHost: DockerHost?
+
+  package enum DockerHost: Sendable, Equatable {
+    case local
+    /// An address, or the name of a context of Docker.
+    case remote(String)
+  }
 
   /// Chooses the cluster. Options take precedence over the environment, and the environment over the current context.
-  /// Docker's own settings come last.
+  /// Docker's host comes right after the options, because a script that names a host must not act on another.
   /// - Returns: the target, and the name of the context that it came from, if any.
   package static func find(
     socket: String? = nil, manager: String? = nil, context: String?
@@ -33,18 +39,23 @@ package enum ClusterTarget: Sendable {
     let named = context ?? environment["WARREN_CONTEXT"]
     if let manager { return (try await target(at: manager, named), nil) }
     if let context { return (try await target(of: context), context) }
+    if case .remote(let host)? = dockerHost { return (try target(ofDockerHost: host), nil) }
     if let socket = environment["WARREN_SOCKET"] { return (.sockets([socket]), nil) }
+    if dockerHost == .local { return (.sockets([DaemonSocket.defaultPath]), nil) }
     if let manager = environment["WARREN_MANAGER"] { return (try await target(at: manager, named), nil) }
     if let chosen = named ?? (try? ContextDirectory())?.current { return (try await target(of: chosen), chosen) }
-    guard let dockerHost else { return (.sockets([DaemonSocket.defaultPath]), nil) }
-    guard dockerHost.hasPrefix(SSHDestination.scheme) else {
+    return (.sockets([DaemonSocket.defaultPath]), nil)
+  }
+
+  private static func target(ofDockerHost host: String) throws -> ClusterTarget {
+    guard host.hasPrefix(SSHDestination.scheme) else {
       // The error does not quote the address, which may hold a password.
       throw WarrenError(
         .invalidArgument,
         "DOCKER_HOST, DOCKER_CONTEXT or -H names a daemon that Warren cannot reach; nothing was changed; "
-          + "use ssh://USER@HOST or WARREN_CONTEXT, or unset it for this machine")
+          + "use ssh://USER@HOST or --context, or unset it")
     }
-    return (.ssh(SSHContext(ssh: [try SSHDestination(dockerHost).url])), nil)
+    return .ssh(SSHContext(ssh: [try SSHDestination(host).url]))
   }
 
   private static func target(of context: String) async throws -> ClusterTarget {

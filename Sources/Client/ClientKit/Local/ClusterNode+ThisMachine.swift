@@ -2,13 +2,18 @@ package import ClusterModel
 import Glibc
 import NIOCore
 
+package enum ThisMachine {
+  /// Unlike `ProcessInfo.hostName`, this asks no name server.
+  package static var hostname: String {
+    var buffer = [CChar](repeating: 0, count: 256)
+    return gethostname(&buffer, 255) == 0 ? String(nulTerminated: buffer) : ""
+  }
+}
+
 extension ClusterNode {
   /// Whether this node is a worker on this machine. Addresses are compared too, since host names are not unique.
   package var runsTasksOnThisMachine: Bool {
-    var buffer = [CChar](repeating: 0, count: 256)
-    guard isWorker, gethostname(&buffer, 255) == 0,
-      description.hostname == String(nulTerminated: buffer)
-    else { return false }
+    guard isWorker, description.hostname == ThisMachine.hostname else { return false }
     let addresses = description.underlay?.addresses ?? []
     return addresses.isEmpty || addresses.contains(where: Self.ownAddresses.contains)
   }

@@ -138,7 +138,7 @@ extension ClusterOperation {
 }
 
 extension Finding {
-  package var isAboutAccess: Bool { kind == .portYielded || kind == .notPublished }
+  package var isAboutAccess: Bool { [.portYielded, .portAudience, .notPublished].contains(kind) }
 
   package var note: String {
     "\(severity == .warning ? "warning" : "note"): \(position.isEmpty ? "" : "\(position): ")\(text)"

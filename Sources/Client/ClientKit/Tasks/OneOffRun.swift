@@ -36,7 +36,7 @@ package struct OneOffRun {
   package func run(_ client: WarrenClient) async throws -> Int32 {
     var request = try request()
     let nodes = try await client.clusterNodes(options.callOptions)
-    request.localNodeID = nodes.localNode?.rawValue ?? ""
+    request.localNodeID = (try await client.dockerHostNode(options.callOptions) ?? nodes.localNode)?.rawValue ?? ""
     let answer = try await client.call { [request] in
       try await $0.startRun(request, options: options.callOptions)
     }

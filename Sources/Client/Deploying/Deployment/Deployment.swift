@@ -106,9 +106,9 @@ package struct Deployment {
     where !wire.intent.hasScope || wire.intent.scope.names.contains(spec.name) {
       Terminal.warnings(spec.warnings(among: nodes))
     }
-    if request.comparesWithSwarm, paths.set.hasSwarmKeys, plan.preview.effects.allSatisfy({ $0 == .created }),
-      !plan.preview.effects.isEmpty
-    {
+    let isLikeSwarm =
+      !wire.stack.isEmpty && plan.preview.services.contains { !$0.spec.task.container.options.keepFiles }
+    if request.comparesWithSwarm, isLikeSwarm, plan.preview.effects.allSatisfy({ $0 == .created }) {
       Terminal.notes(paths.set.differencesFromSwarm)
     }
     let orphans = plan.findings.filter { $0.kind == .orphaned }.map(\.object.name).joined(separator: ", ")

@@ -97,6 +97,7 @@ package struct DeployRequest {
         $0.fromCompose = service.isFromCompose
         $0.statesPullPolicy = service.statedPullPolicy != nil
         $0.gatewayOrder = service.gatewayOrder
+        if let lifeCycle = service.lifeCycle { $0.lifeCycle = lifeCycle.wire }
         $0.spreadsReplicas = service.spreadsReplicas
         $0.anyGpuVendor = service.takesAnyGPUVendor
         if !unbuiltServices.contains(service.spec.name) { $0.buildRepository = service.build?.repository ?? "" }

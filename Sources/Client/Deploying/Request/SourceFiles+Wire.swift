@@ -1,3 +1,4 @@
+import ClientKit
 import ClusterModel
 import Foundation
 import Manifests
@@ -10,7 +11,7 @@ extension SourceFiles {
     var message = Warren_V1_ProjectFiles()
     message.composeFiles = composeFiles.prefix(32).map(name)
     message.envFiles = environmentFiles.prefix(32).map(name)
-    message.machine = Self.hostname
+    message.machine = ThisMachine.hostname
     message.directory = directory
     message.profiles = Array(profiles.prefix(32))
     var room = ClusterStack.mostFileBytes
@@ -30,12 +31,6 @@ extension SourceFiles {
         })
     }
     return message
-  }
-
-  /// Unlike `ProcessInfo.hostName`, this asks no name server.
-  private static var hostname: String {
-    var buffer = [CChar](repeating: 0, count: 256)
-    return gethostname(&buffer, 255) == 0 ? String(nulTerminated: buffer) : ""
   }
 
   private func name(of path: String) -> String {

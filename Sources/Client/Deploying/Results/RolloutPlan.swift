@@ -52,7 +52,8 @@ package struct RolloutPlan {
       return "\(tasks) would start beside the old ones, and take over with 'warren service promote':"
     }
     let (order, reason) = service.spec.order(
-      of: service.spec.update, replacing: [old], anonymousVolume: replaced.flatMap(\.status.anonymousVolumes).first)
+      of: service.spec.update, replacing: [old], anonymousVolume: replaced.flatMap(\.status.anonymousVolumes).first,
+      isScript: service.isScript)
     let share = service.rollout?.share(of: slots).map { ", \($0) of them until 'warren service promote'" } ?? ""
     return "\(tasks) would be replaced\(share), \(min(slots, service.spec.update.slotsAtOnce(of: slots))) at a time, "
       + (order == .startFirst ? "start-first" : "stop-first") + (reason.map { " because \($0)" } ?? "") + ":"

@@ -37,7 +37,7 @@ struct ComposeBuild: AsyncParsableCommand {
         "the image of \(service.spec.name) would differ without \(keys.joined(separator: ", ")); nothing was built; "
           + "leave that out, or build the image with 'warren docker build' and name it with image")
     }
-    try await project.options.withClient { client in
+    try await project.change { client in
       var builder = ImageBuilder(client: client, options: project.options)
       builder.flags = ["--no-cache": noCache, "--pull": pull, "--quiet": quiet].filter(\.value).keys.sorted()
       builder.variables = Dictionary(ShellVariables.assignments(buildArg).map(\.keyAndValue)) { $1 }

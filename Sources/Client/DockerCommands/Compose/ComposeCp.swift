@@ -23,7 +23,7 @@ struct ComposeCp: AsyncParsableCommand {
     copy.choice = index.map { .slot($0) } ?? .any
     copy.archive = archive
     copy.followsLink = followLink
-    try await project.options.withClient { client in
+    try await project.change { client in
       if try await project.deployed([key], client).isEmpty {
         throw WarrenError(.notFound, "service \(key) has no container; use 'warren compose up -d'")
       }

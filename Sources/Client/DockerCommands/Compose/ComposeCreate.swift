@@ -27,7 +27,7 @@ struct ComposeCreate: AsyncParsableCommand {
     scope.recreated = forceRecreate ? try project.keys(services).map(project.serviceName) : []
     scope.keepTemplates = noRecreate
     scope.noStart = true
-    try await project.options.withClient { client in
+    try await project.change { client in
       let request = try ProjectDeploy.request(for: files, preparing)
       _ = try await ProjectDeploy(request, in: project, keys: keys, preparing, client).commit(scope)
     }

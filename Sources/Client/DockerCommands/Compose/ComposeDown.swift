@@ -30,7 +30,7 @@ struct ComposeDown: AsyncParsableCommand {
     let takesOrphans = try removeOrphans || files?.isOn("COMPOSE_REMOVE_ORPHANS") == true
     let needsDeclarations = volumes || rmi != nil
     let declared = needsDeclarations ? try files?.declared() : nil
-    try await options.withClient { client in
+    try await project.change { client in
       let all = try await project.deployed(withOrphans: true, client)
       let chosen = Set(try project.choose(services, among: all).map(\.id))
       let leaving = all.filter { service in

@@ -21,7 +21,7 @@ struct ComposeExec: AsyncParsableCommand {
     let files = try ProjectFiles.ifAny(common, naming: [service])
     let project = try files?.project ?? Project(withoutFiles: common)
     let env = try files.map { ShellVariables.assignments(process.env, from: try $0.variables()) } ?? process.env
-    let status = try await project.options.withClient { client in
+    let status = try await project.change { client in
       let task = try await project.runningContainer(of: service, index: index, client).task
       var session = ExecSession(service: task.serviceName, command: Array(command.trimmingPrefix(["--"])))
       session.taskID = task.id.rawValue

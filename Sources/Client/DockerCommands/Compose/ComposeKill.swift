@@ -16,7 +16,7 @@ struct ComposeKill: AsyncParsableCommand {
 
   func run() async throws {
     let project = try Project(common, naming: services)
-    try await project.options.withClient { client in
+    try await project.change { client in
       let deployed = try await project.deployed(services, withOrphans: removeOrphans, client)
       let alive = try await project.containers(of: deployed, client).filter { $0.state != .exited }
       let names = Set(alive.map(\.task.serviceName)).sorted()

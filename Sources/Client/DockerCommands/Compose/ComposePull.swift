@@ -27,7 +27,7 @@ struct ComposePull: AsyncParsableCommand {
     let project = files.project
     let keys = try project.keys(services, withDependencies: includeDeps)
     let declared = try files.declared()
-    try await project.options.withClient { client in
+    try await project.change { client in
       let images = try await ProjectImages(declared, in: project, client)
       var seen: Set<String> = []
       var hasFailed = false

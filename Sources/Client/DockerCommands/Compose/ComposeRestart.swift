@@ -21,7 +21,7 @@ struct ComposeRestart: AsyncParsableCommand {
   func run() async throws {
     let files = try ProjectFiles.ifAny(common, naming: services)
     let found = try files?.project ?? Project(withoutFiles: common)
-    try await found.options.withClient { client in
+    try await found.change { client in
       let project = try await found.outlined(client)
       let keys = noDeps ? services : project.restarting(with: services)
       let deployed = try await project.deployed(keys, client).filter {

@@ -18,7 +18,7 @@ struct ComposeRm: AsyncParsableCommand {
 
   func run() async throws {
     let project = try Project(common, naming: services)
-    try await project.options.withClient { client in
+    try await project.change { client in
       let deployed = try await project.deployed(services, client)
       let alive = try await project.containers(of: deployed, withOneOffs: true, client).filter { $0.state != .exited }
       // A scheduled job has no container between its runs, but does not count as stopped.

@@ -32,7 +32,7 @@ struct ComposeRun: AsyncParsableCommand {
     let files = try ProjectFiles(common, naming: [service])
     let project = files.project
     let keys = try project.keys([service], withDependencies: !preparing.noDeps)
-    let status = try await project.options.withClient { client in
+    let status = try await project.change { client in
       let request = try ProjectDeploy.request(for: files, preparing)
       let deploy = try await ProjectDeploy(request, in: project, keys: keys, preparing, client)
       let dependencies = keys.subtracting(try project.keys([service])).map(project.serviceName)

@@ -1,16 +1,20 @@
 import ArgumentParser
 import ClientKit
+import ClusterModel
 import CommandKit
+import Deploying
+import WarrenAPI
 import WarrenProto
 
 struct ComposeScale: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "scale", abstract: "Run another number of replicas, until the next up.",
-    discussion: example("warren compose scale web=3 worker=2", note: "It is 'up -d --scale' for these services."))
+    discussion: example("warren compose scale web=3 worker=2", note: "It deploys nothing else from the files."))
 
   @Argument(help: ArgumentHelp("A service and its number of replicas.", valueName: "service=count"))
   var counts: [String]
-  @OptionGroup var preparing: PreparationOptions
+  // Accepted for compatibility, and ignored: no dependency is touched.
+  @Flag(help: .hidden) var noDeps = false
   @OptionGroup(title: "Project") var common: ProjectOptions
 
   static func replicas(_ texts: [String]) throws -> [String: Int] {
@@ -26,16 +30,28 @@ struct ComposeScale: AsyncParsableCommand {
 
   func run() async throws {
     let replicas = try Self.replicas(counts)
-    let files = try ProjectFiles(common, naming: Array(replicas.keys))
-    let project = files.project
-    let keys = try project.keys(Array(replicas.keys), withDependencies: !preparing.noDeps)
-    var scope = Warren_V1_DeployScope()
-    scope.names = keys.map(project.serviceName).sorted()
-    scope.skipDependencies = preparing.noDeps
-    try await project.options.withClient { client in
-      let request = try ProjectDeploy.request(for: files, replicas: replicas, preparing)
-      let deploy = try await ProjectDeploy(request, in: project, keys: keys, preparing, client)
-      try await deploy.wait(for: deploy.commit(scope), untilHealthy: false)
+    let keys = replicas.keys.sorted()
+    let project = try Project(common, naming: keys)
+    try await project.change { client in
+      let deployed = try await project.deployed(keys, client).filter { !$0.isOnlyForRuns }
+      let counts = Dictionary(replicas.map { (project.serviceName($0.key), $0.value) }) { $1 }
+      if let missing = keys.first(where: { key in !deployed.contains { $0.spec.name == project.serviceName(key) } }) {
+        throw WarrenError(
+          .notFound,
+          "service \(missing) is not deployed; nothing was changed; "
+            + "use 'warren compose up -d --scale \(missing)=\(replicas[missing, default: 1])'")
+      }
+      var scaled: [Warren_V1_Service] = []
+      for service in deployed {
+        scaled.append(
+          try await client.scale(service.id, to: counts[service.spec.name, default: 1], project.options).service)
+      }
+      // As in Compose, a stopped service starts.
+      try await project.control(.start, scaled.filter(\.control.stopped), client)
+      for service in scaled {
+        if !service.control.stopped { try await ServiceWait(client, project.options).forReplicas(of: service) }
+        Terminal.note("✓ Service scaled: \(service.spec.name)")
+      }
     }
   }
 }

@@ -15,7 +15,7 @@ struct ComposeStart: AsyncParsableCommand {
 
   func run() async throws {
     let found = try Project(common, naming: services)
-    try await found.options.withClient { client in
+    try await found.change { client in
       var project = try await found.outlined(client)
       project.waitTimeout = waiting.timeout
       let keys = Array(try project.keys(services, withDependencies: true))

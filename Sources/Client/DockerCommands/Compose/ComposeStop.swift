@@ -14,7 +14,7 @@ struct ComposeStop: AsyncParsableCommand {
 
   func run() async throws {
     let project = try Project(common, naming: services)
-    try await project.options.withClient { client in
+    try await project.change { client in
       try await project.control(.stop, project.deployed(services, client), grace: stopping.grace, client)
     }
   }

@@ -90,7 +90,7 @@ struct ComposeUp: AsyncParsableCommand {
     files.project.waitTimeout = waiting.timeout
     let project = files.project
     let scope = try scope(in: project)
-    try await project.options.withClient { client in
+    try await project.change(isDryRun: dryRun) { client in
       var request = try ProjectDeploy.request(
         for: files, replicas: replicas(), preparing, runsOnce: attaching.exitCodeFrom, isDryRun: dryRun)
       request.rehearses = rehearse

@@ -57,7 +57,9 @@ struct ContainerCreation {
     var request = Warren_V1_CreateServiceRequest()
     request.spec = spec.wire
     request.noStart = purpose == .wait
-    request.localNodeID = try await client.prepared(spec, options.callOptions).localNodeID
+    let prepared = try await client.prepared(spec, options.callOptions)
+    request.preferredNodeID = try await client.dockerHostNode(options.callOptions)?.rawValue ?? ""
+    request.localNodeID = request.preferredNodeID.isEmpty ? prepared.localNodeID : request.preferredNodeID
     request.requestID = newRequestID()
     let answer = try await client.call { [request] in try await $0.createService(request, options: options.callOptions)
     }

@@ -65,6 +65,7 @@ struct DockerNetworkCreate: AsyncParsableCommand {
         case .hostAddress(let address):
           request.labels[ClusterNetwork.hostAddressLabel] = address.isEmpty ? nil : address
         case .ignored(let reason): warnings.append("--opt \(key) has no effect: \(reason)")
+        case .refused(let hint): throw ValueError("--opt \(key) has no counterpart in Warren; \(hint)")
         case .satisfied: break
         }
       } catch { throw WarrenError(.invalidArgument, "\(error)") }

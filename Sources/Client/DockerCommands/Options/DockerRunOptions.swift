@@ -49,6 +49,7 @@ struct DockerLogOptions: ParsableArguments {
   enum Driver: String, Choice {
     case jsonFile = "json-file"
     case local, journald, gelf
+    case discard = "none"
   }
 
   @Option(help: "journald and gelf also send the output on.") var logDriver: Driver?

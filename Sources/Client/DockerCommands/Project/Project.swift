@@ -22,6 +22,16 @@ struct Project: Sendable {
     return options
   }
 
+  /// Connects for a command that changes the project, unless that may be another machine's project of the same name.
+  func change<Result: Sendable>(isDryRun: Bool = false, _ body: (WarrenClient) async throws -> Result) async throws
+    -> Result
+  {
+    try await options.withClient { client in
+      try await client.claim(stack: name, isNamed: outline?.isNamed ?? true, isDryRun: isDryRun, options.callOptions)
+      return try await body(client)
+    }
+  }
+
   func serviceName(_ key: String) -> String { "\(name)_\(resolved(key))" }
   func key(_ serviceName: String) -> String { String(serviceName.trimmingPrefix("\(name)_")) }
   func entry(_ key: String) -> ComposeOutline.Service? { outline?.services.first { $0.key == key } }

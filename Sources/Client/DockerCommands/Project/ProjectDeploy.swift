@@ -57,6 +57,7 @@ struct ProjectDeploy {
     request.reportsOrphans = try !files.isOn("COMPOSE_IGNORE_ORPHANS")
     request.intent.builds = !preparing.noBuild
     request.intent.startExited = true
+    request.intent.fromComposeUp = true
     // Pull only missing images. Otherwise `down` followed by `up` could upgrade a database by accident.
     request.intent.pullMissing = true
     request.ignoresDocker = preparing.ignoreDocker

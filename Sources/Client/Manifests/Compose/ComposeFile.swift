@@ -6,7 +6,7 @@ struct ComposeFile {
   let project: ComposeProject
   let reading: ComposeReading
   /// The project name that the caller, the environment or the file gives, if any.
-  private let statedName: String?
+  let statedName: String?
   private var profiles: Set<String>
 
   private static let keys = [
@@ -64,6 +64,7 @@ struct ComposeFile {
   func declare() throws {
     let all = try checkedServices()
     reading.set.sourceFiles.profiles = profiles.sorted()
+    reading.set.isNamed = statedName != nil
     try ComposeUpdate.warnOfOtherKeys(in: root, reading)
     let resources = ComposeResources(root, reading)
     var services: [ComposeService] = []

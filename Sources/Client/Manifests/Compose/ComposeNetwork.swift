@@ -54,6 +54,7 @@ struct ComposeNetwork {
     switch try option.value.text({ try NetworkDriverOption(key: option.key, value: $0) }) {
     case .hostAddress(let address): hostAddress = address
     case .ignored(let reason): reading.warn(option.value, "has no effect: \(reason)")
+    case .refused(let hint): try reading.leaveOut(option.value, hint)
     case .satisfied: break
     }
   }

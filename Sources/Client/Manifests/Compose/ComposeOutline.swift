@@ -48,6 +48,8 @@ package struct ComposeOutline: Sendable {
   }
 
   package let name: String
+  /// False if the name is only that of the project's directory.
+  package private(set) var isNamed = true
   package let services: [Service]
 
   /// The outline of a project's deployed services, for a command that has no file.
@@ -58,6 +60,7 @@ package struct ComposeOutline: Sendable {
 
   init(_ file: ComposeFile) throws {
     name = file.project.name
+    isNamed = file.statedName != nil
     let entries = try file.root.field("services")?.entries() ?? []
     services = try entries.map { try Service($0, isEnabled: file.isEnabled($0)) }
   }

@@ -10,7 +10,7 @@ extension ComposeService {
   mutating func readExtension(of service: DocumentValue) throws {
     guard let entries = try service.entriesByKey()["x-warren"]?.value.fields() else { return }
     let key = { (name: String) in name.replacing("-", with: "_") }
-    let others = [ComposeBackup.key, ComposeStandby.key, ComposeUpdate.key, "no_copy", "disposable"]
+    let others = [ComposeBackup.key, ComposeStandby.key, ComposeUpdate.key, "no_copy", "disposable", "public"]
     let known = Self.extensionFields.map { key($0.name) } + others
     if let other = entries.first(where: { !known.contains(key($0.key)) }) { throw DocumentError.unknown(other, known) }
     if let entry = entries.first(where: { key($0.key) == "no_copy" }) {
@@ -20,6 +20,7 @@ extension ComposeService {
       }
     }
     spec.isDisposable = try entries.first { $0.key == "disposable" }?.value.flag() ?? false
+    if let entry = entries.first(where: { $0.key == "public" }) { try setPublic(entry.value) }
     for field in Self.extensionFields {
       guard let entry = entries.first(where: { key($0.key) == key(field.name) }) else { continue }
       do {
@@ -34,5 +35,13 @@ extension ComposeService {
         throw entry.value.error("the schedule is empty; give one, or leave the key out")
       }
     }
+  }
+
+  private mutating func setPublic(_ value: DocumentValue) throws {
+    let isPublic = try value.flag()
+    if !isPublic, spec.task.network == .host {
+      throw value.error("'public: false' cannot limit the host's network; leave one of the two out")
+    }
+    for index in spec.task.ports.indices { spec.task.ports[index].isPublic = isPublic }
   }
 }

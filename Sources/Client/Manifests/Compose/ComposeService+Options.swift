@@ -73,7 +73,7 @@ extension ComposeService {
   }
 
   static let otherKeys: [String: KeyRule] = [
-    "environment": .accepted, "env_file": .accepted,
+    "environment": .accepted, "env_file": .accepted, "pre_start": .accepted,
     "profiles": .accepted, "attach": .accepted, "develop": .accepted, "pull_refresh_after": .accepted,
     "cpu_period": .accepted,
     "annotations": .noted("use labels"), "isolation": .noted("it is for Windows"),
@@ -121,6 +121,7 @@ extension ComposeService {
     switch text.keyAndValue {
     case ("no-new-privileges", let flag):
       spec.task.container.allowNewPrivileges = try !flag.isEmpty && !value.replaced(by: .text(flag)).flag()
+      lifeCycle.allowsNewPrivileges = spec.task.container.allowNewPrivileges
     case ("label", "disable"): break
     case ("label", _): reading.warn(value, "has no effect with label: containers get no SELinux label")
     case ("seccomp", "unconfined"), ("systempaths", "unconfined"), ("apparmor", _):
@@ -142,7 +143,6 @@ extension ComposeService {
       if driver == "gelf", address?.hasPrefix("udp://") != true {
         return try reading.leaveOut(field, "give it the option gelf-address: udp://HOST:PORT")
       }
-      if driver == "none" { reading.warn(field, "has no effect: logs are kept, up to max-size") }
       options.logDriver = ContainerOptions.LogDriver(rawValue: driver) ?? .local
     }
     var changed = options

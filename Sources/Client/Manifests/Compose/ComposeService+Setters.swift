@@ -58,9 +58,8 @@ extension ComposeService {
     "mem_reservation": { $0.spec.task.reservations.memoryBytes = try $1.text(ByteSize.parse) },
     "pids_limit": { $0.spec.task.pidsLimit = try $1.text(NumberText.pidsLimit) },
     "depends_on": { try $0.setDependencies($1) },
-    "pre_start": { $0.options.preStart = try $0.hooks($1, areSteps: true) },
-    "post_start": { $0.options.postStart = try $0.hooks($1) },
-    "pre_stop": { $0.options.preStop = try $0.hooks($1) },
+    "post_start": { $0.options.postStart = try $1.list().map($0.hook) },
+    "pre_stop": { $0.options.preStop = try $1.list().map($0.hook) },
   ]
 
   mutating func setReplicas(_ value: DocumentValue) throws {
@@ -74,9 +73,9 @@ extension ComposeService {
   private mutating func setRestart(_ value: DocumentValue) throws {
     let text = try value.text()
     let parts = text.split(separator: ":", maxSplits: 1)
-    statesRestart = true
+    lifeCycle.statesRestart = true
     switch (parts.first, parts.count) {
-    case (nil, _): statesRestart = false
+    case (nil, _): lifeCycle.statesRestart = false
     case ("no", 1), ("false", 1), ("none", 1): spec.task.restart.condition = .none
     case ("always", 1), ("unless-stopped", 1): spec.task.restart.condition = .any
     case ("on-failure", _):
@@ -145,33 +144,6 @@ extension ComposeService {
   private static func link(_ text: String) -> (service: String, alias: String) {
     let parts = text.split(separator: ":").map(String.init)
     return (parts.first ?? "", parts.last ?? "")
-  }
-
-  private func hooks(_ value: DocumentValue, areSteps: Bool = false) throws -> [LifecycleHook] {
-    try value.list().map { try hook($0, isStep: areSteps) }
-  }
-
-  private func hook(_ value: DocumentValue, isStep: Bool) throws -> LifecycleHook {
-    let keys =
-      ["command", "user", "privileged", "working_dir", "environment"] + (isStep ? ["image", "per_replica"] : [])
-    var hook = LifecycleHook(command: [])
-    for field in try value.fields() {
-      switch field.key {
-      case "command": hook.command = try ComposeCommand.words(of: field.value, reading)
-      case "user": hook.user = try field.value.text()
-      case "privileged": hook.isPrivileged = try field.value.flag()
-      case "working_dir": hook.workingDirectory = try field.value.text()
-      case "environment": hook.env = try ComposeEnvironment.variables(try field.value.pairs(), field.value.scope)
-      case "image" where isStep: hook.image = try field.value.text()
-      case "per_replica" where isStep:
-        if try field.value.flag() { try reading.leaveOut(field.value, "a step runs once for all replicas") }
-      default: throw DocumentError.unknown(field, keys)
-      }
-    }
-    if hook.command.isEmpty, hook.image.isEmpty {
-      throw value.error("'\(value.name)' has no command; give one with command: PROGRAM")
-    }
-    return hook
   }
 
   /// Reads labels. Skips empty keys, which `- ${OPTIONAL_LABEL}` produces when the variable is unset.

@@ -20,15 +20,15 @@ struct ComposeService {
   let key: String
   let place: Place
   let resources: ComposeResources
-  /// Whether the service follows Compose's life cycle instead of Swarm's. This is true if it is in a stack, and its
+  /// Whether the service has Compose's life cycle even outside a project. This is true if it is in a stack, and its
   /// `deploy` has no key other than `resources`.
   let followsCompose: Bool
+  var lifeCycle = ComposeLifeCycle()
   var spec: ServiceSpec
   var replicas: Int?
   var isGlobal = false
   /// Whether the service runs to completion.
   var isJob = false
-  var statesRestart = false
   var containerName = ""
   /// The host address for published ports that specify no address. Empty means all addresses.
   var hostAddress = ""
@@ -56,8 +56,6 @@ struct ComposeService {
     spec = ServiceSpec(name: resources.scoped(entry.key), task: TaskSpec(container: ContainerSpec(image: "")))
     let deploy = try entry.value.field("deploy")?.fields() ?? []
     followsCompose = resources.reading.isStack && deploy.allSatisfy { $0.key == "resources" }
-    options.keepsFiles = followsCompose
-    spec.task.container.allowNewPrivileges = followsCompose
     let environment = try ComposeEnvironment(of: entry.value, reading)
     spec.task.container.env = environment.variables
     options.unsetEnv = environment.unset
@@ -68,6 +66,7 @@ struct ComposeService {
       let set = Self.setters[key] ?? Self.optionSetters[key]
       if key == "networks" { try setNetworks(value) } else if let value { try set?(&self, value) }
     }
+    try readSteps(of: entry.value)
     try readExtension(of: entry.value)
     try readBackups(of: entry.value)
     try readStandbys(of: entry.value)
@@ -133,12 +132,15 @@ struct ComposeService {
     }
   }
 
-  /// Returns the dependencies that `links` imply, or none if they form a cycle. Swarm files may have such cycles.
-  private func linkDependencies(among siblings: ComposeSiblings) -> [Dependency] {
-    guard followsCompose, !siblings.linksFormCycle else { return [] }
-    let names = Set(links.map(\.service)).subtracting(dependencies.map(\.name))
-    return names.sorted().filter { siblings.namesByKey[$0] != nil }
-      .map { Dependency(name: $0, place: place, restarts: true) }
+  /// The settings that Compose's life cycle would give the service.
+  private func lifeCycle(of task: TaskSpec, among siblings: ComposeSiblings) -> ComposeLifeCycle {
+    var result = lifeCycle
+    // As in Docker, a container that shares the network of the host or of a service also gets its host name.
+    result.hostname = task.network == .host ? "{{.Node.Hostname}}" : siblings.hostnames[task.networkOf] ?? ""
+    // Swarm files may have links that form a cycle.
+    let keys = siblings.linksFormCycle ? [] : Set(links.map(\.service)).subtracting(dependencies.map(\.name)).sorted()
+    result.linked = keys.compactMap { siblings.namesByKey[$0] }
+    return result
   }
 
   func declared(among siblings: ComposeSiblings, project: ComposeProject) throws -> DeclaredService {
@@ -177,23 +179,16 @@ struct ComposeService {
       }
       spec.task.networkOf = owner
     }
-    if followsCompose, spec.task.container.hostname.isEmpty {
-      // As in Docker, a container that shares the network of the host or of a service also gets its host name.
-      spec.task.container.hostname =
-        spec.task.network == .host ? "{{.Node.Hostname}}" : siblings.hostnames[spec.task.networkOf] ?? ""
-    }
     // As in Docker, `cap_add` overrides `cap_drop` for a capability in both lists, unless `cap_add` includes ALL.
     let added = spec.task.container.capAdd
     if reading.isStack, !added.contains("ALL") { spec.task.container.capDrop.removeAll(where: added.contains) }
     if isJob || siblings.awaitedJobs.contains(key) {
       // A job could never complete if it were restarted after a success.
       if spec.task.restart.condition == .any {
-        spec.task.restart.condition = statesRestart || isJob ? .onFailure : .none
+        spec.task.restart.condition = lifeCycle.statesRestart || isJob ? .onFailure : .none
       }
-    } else if followsCompose, !statesRestart {
-      spec.task.restart.condition = .onFailure
     }
-    for dependency in dependencies + linkDependencies(among: siblings) {
+    for dependency in dependencies {
       if dependency.isRequired, siblings.namesByKey[dependency.name] == nil {
         let reason =
           siblings.allKeys.contains(dependency.name)
@@ -210,10 +205,13 @@ struct ComposeService {
       case .completed: spec.startsAfterCompletion.append(resources.scoped(dependency.name))
       }
     }
+    let lifeCycle = lifeCycle(of: spec.task, among: siblings)
+    if followsCompose { spec.follow(lifeCycle) }
     let localTargets = Set(volumes.filter(\.isLocal).map(\.mount.target))
     var declared = DeclaredService(spec: spec, place: place, build: build, localTargets: localTargets, project: project)
     for volume in volumes { declared.homePaths[volume.mount.target] = volume.homePath }
     declared.gatewayOrder = gatewayOrder
+    if reading.isStack { declared.lifeCycle = lifeCycle }
     declared.takesAnyGPUVendor = takesAnyGPUVendor
     return declared
   }

@@ -32,6 +32,7 @@ enum ComposeUpdate {
   static func warnOfOtherKeys(in root: DocumentValue, _ reading: ComposeReading) throws {
     guard let settings = try root.entriesByKey()["x-warren"]?.value, settings.isMapping else { return }
     for field in try settings.fields() where ![key, ComposeStandby.key].contains(field.key) {
+      if field.key == "public" { return reading.leaveOut(field, "give it to each service that publishes a port") }
       reading.warn(
         field.value, "has no effect: at the top of a file, x-warren takes only \(key) and \(ComposeStandby.key)")
     }

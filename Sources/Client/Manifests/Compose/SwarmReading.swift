@@ -56,9 +56,6 @@ package struct SwarmReading {
 }
 
 extension DocumentSet {
-  /// Whether a service has a key under `deploy` that only Swarm's files have.
-  package var hasSwarmKeys: Bool { stack != nil && services.contains { !$0.spec.task.followsCompose } }
-
   /// Says what the files do differently than on Swarm.
   package var differencesFromSwarm: [String] {
     func names(_ isMeant: (SwarmReading) -> Bool) -> String {

@@ -15,6 +15,8 @@ package struct DeclaredService {
   package var takesAnyGPUVendor = false
   /// Whether the replicas are from `deploy.replicas`, as in a file for Swarm, which spreads them over the nodes.
   package var spreadsReplicas = false
+  /// Nil outside a stack.
+  package var lifeCycle: ComposeLifeCycle?
   package var swarm = SwarmReading()
   /// The project of the service's Compose file; nil for a native file.
   var project: ComposeProject?

@@ -4,6 +4,8 @@ package import ClusterModel
 package struct DocumentSet {
   /// The stack's name; nil for `warren apply`.
   package var stack: String?
+  /// False if the stack's name is only that of its directory.
+  package var isNamed = true
   package var services: [DeclaredService] = []
   /// The names of the services whose profiles are not selected.
   package var disabledServices: [String] = []

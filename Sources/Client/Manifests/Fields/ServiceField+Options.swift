@@ -62,7 +62,10 @@ extension ServiceField {
   static let logs: [ServiceField] = [
     choice(
       "log-driver", "journald and gelf also send its output on; local does not (default: as the node).",
-      ["default": ContainerOptions.LogDriver?.none, "local": .local, "journald": .journald, "gelf": .gelf]
+      [
+        "default": ContainerOptions.LogDriver?.none, "local": .local, "journald": .journald, "gelf": .gelf,
+        "none": .discard,
+      ]
     ) { $0.task.container.options.logDriver = $1 },
     value(
       "log-tag", "tag", "Its tag in the journal or in GELF.", \.task.container.options.logTag, { $0 }),

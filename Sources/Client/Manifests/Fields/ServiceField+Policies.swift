@@ -63,7 +63,10 @@ extension ServiceField {
     choice(
       "restart", "When to restart a container that ended: any (the default), on-failure or none.",
       ["any": RestartPolicy.Condition.any, "on-failure": .onFailure, "none": .none]
-    ) { $0.task.restart.condition = $1 },
+    ) {
+      $0.task.restart.condition = $1
+      $0.task.restart.isUnstated = false
+    },
     value(
       "restart-max", "n", "Give up after this many restarts (default: 0, never).", \.task.restart.maxAttempts,
       NumberText.count),

@@ -7,6 +7,8 @@ package enum NetworkDriverOption: Equatable {
   /// Warren's networks already behave as the option asks.
   case satisfied
   case ignored(reason: String)
+  /// The option keeps traffic in, which Warren cannot do in that way.
+  case refused(hint: String)
 
   package init(key: String, value: String) throws(ValueError) {
     let isOff = ["false", "f", "0"].contains(value.lowercased())
@@ -17,9 +19,9 @@ package enum NetworkDriverOption: Equatable {
       }
       self = .hostAddress(["0.0.0.0", "::"].contains(value) ? "" : value)
     case "bridge.enable_icc" where isOff:
-      self = .ignored(reason: "the services of a network reach each other; give each a network of its own")
+      self = .refused(hint: "the services of a network reach each other; give each a network of its own")
     case "bridge.enable_ip_masquerade" where isOff:
-      self = .ignored(reason: "tasks reach the outside with their node's address; internal: true prevents that")
+      self = .refused(hint: "tasks reach the outside with their node's address; internal: true prevents that")
     case "bridge.name":
       self = .ignored(reason: "there is no interface of that name, so firewall rules for it do not apply")
     case "bridge.enable_icc", "bridge.enable_ip_masquerade", "encrypted": self = .satisfied

@@ -42,11 +42,12 @@ enum RootSetting {
       let overlapsSystem = (systemDirectories + dataDirectories).contains(where: path.overlaps)
       return overlapsSystem || holdsLogin(path) || mount.propagation.hasSuffix("shared")
     }
-    let capability = task.container.capAdd.first { !confinedCapabilities.contains(Self.capability($0)) }
+    let capability = task.container.addedCapabilities.first { !confinedCapabilities.contains(Self.capability($0)) }
     let device = task.container.devices.first {
       $0.contains("..") || !confinedDevices.contains(where: $0.hasPrefix)
     }
-    let hasPrivilegedHook = (options.preStart + options.postStart + options.preStop).contains(where: \.isPrivileged)
+    let hasPrivilegedHook =
+      task.container.hasPrivilegedStep || (options.postStart + options.preStop).contains(where: \.isPrivileged)
     let joinsHostNetwork = view.service(named: task.networkOf)?.spec.task.network == .host
     let settings: [(key: String, isSet: Bool)] = [
       ("privileged", options.isPrivileged || hasPrivilegedHook),

@@ -58,7 +58,9 @@ enum FieldAccess {
     CheckImagesRequest: stack
     CheckImagesResponse: checks
     CheckProgress: parts parts_read part_read_at all_read_at failed_read
+    ClaimStackRequest: name node_id hostname named dry_run
     CommandProbe: ~command
+    ComposeLifeCycle: allow_new_privileges states_restart hostname linked
     Condition: id kind severity subject since summary next_step detail nodes services stacks silenced actions
     ConditionSubject: kind name
     ContainerOptions: privileged sysctls extra_hosts dns dns_search dns_options groups shm_bytes tty stdin_open host_pid
@@ -84,7 +86,7 @@ enum FieldAccess {
     DataLocation: node_id data_id volume trashed
     DeliveryFailure: count since last_at retry_at reason
     DeployIntent: services scope pull_missing start_exited builds files commit source -follows -ignore_docker
-      -may_leave_data guard_docker
+      -may_leave_data guard_docker from_compose_up
     DeployProblem: name message last_lines complete
     DeployProgress: name succeeded done total verb steps setbacks
     DeployScope: names recreated no_start keep_templates skip_dependencies extra_volumes renew_anonymous_volumes
@@ -95,7 +97,7 @@ enum FieldAccess {
     Event: at kind action id name node_id message index caller stack services next_step length
     ExecRequest: start stdin resize stdin_closed
     ExecResponse: stdout stderr exit_code
-    ExecStart: task service command env working_directory user tty size detach
+    ExecStart: task service command env working_directory user tty size detach port
     ExitStatus: code reason at last_lines cause
     ExternalObject: kind name
     FailedRead: part parts error
@@ -110,7 +112,7 @@ enum FieldAccess {
     FloatingAddress: ip subnet
     ForecastLossRequest: node_id drain only_harm move_volumes
     GRPCProbe: port service
-    GetCallerResponse: name role browser methods expires_at renew_at
+    GetCallerResponse: name role browser methods expires_at renew_at node_id
     GetClusterInfoResponse: cluster_id leader_id leader_address servers commit_index version authority
     GetIngressRequest: page
     GetIngressResponse: settings proxy ~compose_file problems hosts next_page_token address_holders address_backups
@@ -148,10 +150,10 @@ enum FieldAccess {
     ImportVolumeRequest: name node_id -replace -now strip_components chunk end
     ImportVolumeResponse: volume notes
     IngressHost: name service port from_labels certificate_expires_at problem
-    IngressSettings: email acme_server acme_ca image constraints address trusted_proxies
+    IngressSettings: email acme_server acme_ca image constraints address trusted_proxies private_clients
     JobSchedule: expression time_zone timeout
     KeyNote: key counter user subpath
-    LifecycleHook: ~command user working_directory =env privileged image
+    LifecycleHook: ~command user working_directory =env privileged image settings
     ListAlertsRequest: page
     ListAlertsResponse: alerts next_page_token
     ListAuditRequest: page since by stack
@@ -224,7 +226,8 @@ enum FieldAccess {
     ProjectFiles: files compose_files omitted env_files profiles machine directory
     ProjectFiles.File: path data mode
     ProtectionGap: kind subject summary next_step actions
-    PublishedPort: host_ip host_port container_port protocol mesh assigned ipv6
+    PublishedPort: host_ip host_port container_port protocol mesh assigned ipv6 public public_nodes
+    PublicNodes: node_ids
     PullImageProgress: message done_bytes total_bytes image is_retry
     PullImageRequest: reference node_id for_services
     RaftServer: id address suffrage healthy last_contact lag reported_leader_id
@@ -232,7 +235,7 @@ enum FieldAccess {
     ReplicatedMode: replicas
     ResolvedPath: service_name target volume subpath
     Resources: nano_cpus memory_bytes
-    RestartPolicy: condition delay max_attempts window
+    RestartPolicy: condition delay max_attempts window unstated
     Restore: scope name destination at new_name node_id alone choices accept_rewritten partial rollback
     RollBackStackRequest: name to request_id from
     RollBackStackResponse: services findings operation_id deploy
@@ -246,9 +249,9 @@ enum FieldAccess {
     SecretReference: name target uid gid mode secret_id version owned_by_user
     Service: id meta spec revision deleting tally revisions rollout waits_to_start waiting_for image_digests virtual_ip
       pins awaited_jobs control applied_control pulled_digest schedule_state port_node_id image_check state
-      spare_image_node_id unprepared_revisions project_labels new_image_tried
+      spare_image_node_id unprepared_revisions project_labels new_image_tried script guards_private_names
     ServiceChange: spec version position relative_mounts recreate no_start from_compose states_pull_policy
-      build_repository built_image gateway_order any_gpu_vendor spreads_replicas
+      build_repository built_image gateway_order any_gpu_vendor spreads_replicas life_cycle
     ServiceControl: stopped generation grace kill signal after_updates
     ServiceLogsRequest: service task follow tail since until accepts_batches skipped_tasks task_since
     ServiceRevision: number task made_at
@@ -261,7 +264,7 @@ enum FieldAccess {
     SilenceAlertsRequest: target duration
     SilenceAlertsResponse: silence
     Stack: name meta members borrowed deploys deleting pruned_images failed_deploys disowned -sealed_files files_deploy
-      image_checks down_services down_deploy data_places -source
+      image_checks down_services down_deploy data_places -source project -machines
     StackDeploy: stack number meta previous restores adopted changes images -services -networks -secrets volumes failed
       caller digests previous_digests checkpoint commit changed_keys
     StackRollback: to from caller stopped keep replace
@@ -280,6 +283,7 @@ enum FieldAccess {
     StartRunResponse: task findings
     StartUpdateRequest: stack services no_rehearsal deploy request_id no_copy -mount_changes
     StartUpdateResponse: operation
+    StepSettings: ~entrypoint entrypoint_set privileged read_only cap_add cap_drop groups limits
     StreamEventsRequest: follow kinds since until notable
     SuggestedAction: kind target whole_step
     SupersededData: volume_name at data_time last_seen_at
@@ -291,7 +295,7 @@ enum FieldAccess {
       failed_on_node
       crashes standby retired_at superseded_by image_digest rollback_image starts_after address volumes volume_note
       hostname lingers paths awaits_verification next_image control run data_findings starts_after_healthy
-      leaves_files files_of node_down
+      leaves_files files_of node_down script
     TaskHealth: state ready output last_lines
     TaskProcess: task_id pid parent_pid user age cpu_time resident_bytes command
     TaskRun: job scheduled_at attached remove timeout preferred_node_id only_container step

@@ -73,7 +73,9 @@ struct StackReach {
       "logging.options.gelf-address: \(options.logAddress)": !options.logAddress.isEmpty,
     ]
     let lists = [
-      "cap_add": container.capAdd.map(RootSetting.capability).filter { !RootSetting.defaultCapabilities.contains($0) },
+      "cap_add": container.addedCapabilities.map(RootSetting.capability).filter {
+        !RootSetting.defaultCapabilities.contains($0)
+      },
       "sysctls": options.sysctls,
       "logging.options.labels": options.logLabels,
       "security_opt": options.securityOptions,
@@ -180,6 +182,8 @@ struct StackReach {
       var resources = [Grant.Resource.port(text)]
       if port.isMesh { resources.append(.setting("\(text) on every node")) }
       if port.servesIPv6 { resources.append(.setting("\(text) on IPv6")) }
+      if port.audience == nil { resources.append(.setting("\(text) for public clients")) }
+      for node in port.audience ?? view.nodes.map(\.id) { resources.append(.setting("\(text) in public on \(node)")) }
       let grants = resources.map { Grant(service: spec.name, key: "ports: \(text)", resource: $0) }
       let contested = contestedPlaces(of: port, spec).map {
         Grant(service: spec.name, key: "ports: \(text)", resource: .setting("\(text) beside another stack"), place: $0)

@@ -194,7 +194,7 @@ struct NodeChanges {
         was.isStandby == new.isStandby, was.startsAfterHealthy == new.startsAfterHealthy,
         was.startsAfter == new.startsAfter, was.address == new.address, was.sealedVolumes == new.sealedVolumes,
         was.paths == new.paths, was.awaitsVerification == new.awaitsVerification, was.nextImage == new.nextImage,
-        was.control == new.control
+        was.control == new.control, was.isScript == new.isScript
       {
         return
       }

@@ -21,6 +21,7 @@ package struct IngressProjection {
     let isBehindProxy = view.ingressSettings?.trustedProxies.isEmpty == false
     for var route in published.compactMap(\.route) + [view.cluster?.dashboard?.redirect].compactMap(\.self) {
       route.isBehindProxy = isBehindProxy
+      if !route.privateRules.isEmpty { route.privateClients = view.ingressSettings?.privateClients ?? [] }
       shared.append(.route(route))
     }
     shared += CertificateQueries.certificateRecords(sealer: sealer, in: view)

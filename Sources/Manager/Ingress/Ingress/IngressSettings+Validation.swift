@@ -12,10 +12,12 @@ extension IngressSettings {
     guard email.utf8.count <= 200, let match = email.wholeMatch(of: /[A-Za-z0-9_][A-Za-z0-9._%+'=-]*@([^*]+)/),
       match.1.contains("."), (try? HostName.normalized(String(match.1))) != nil
     else { throw .invalid("email \(email.quoted) is not valid", "it is not NAME@DOMAIN", "give one plain address") }
-    for network in trustedProxies where trustedProxies.count > 200 || !Self.isNetwork(network) {
-      throw .invalid(
-        "trusted proxy \(network.quoted) is not valid", "it must be one of at most 200 addresses or networks",
-        "write it as 192.0.2.7, 198.51.100.0/24 or 2001:db8::/32")
+    for (what, networks) in [("trusted proxy", trustedProxies), ("private client", privateClients)] {
+      for network in networks where networks.count > 200 || !Self.isNetwork(network) {
+        throw .invalid(
+          "\(what) \(network.quoted) is not valid", "it must be one of at most 200 addresses or networks",
+          "write it as 192.0.2.7, 198.51.100.0/24 or 2001:db8::/32")
+      }
     }
     let url = URL(string: acmeServer, encodingInvalidCharacters: false)
     guard acmeServer.utf8.count <= 2048, url?.scheme == "https", url?.host()?.isEmpty == false, url?.user() == nil

@@ -71,6 +71,10 @@ struct PublishedService {
     route.plainHosts = withPorts(service.spec.http)
     route.usesGRPC = service.spec.usesGRPC
     route.labels = labels?.adapted(for: service.id, port: labelPort) ?? [:]
+    guard service.guardsPrivateNames else { return route }
+    let own = service.spec.publishedNames.filter { HostName.isPrivate($0.host) }.map(\.rule)
+    let labelled = labels?.routers.filter(\.isServed).flatMap(\.rule.privateMatchers) ?? []
+    route.privateRules = (own + labelled).distinct(by: \.self)
     return route
   }
 

@@ -12,9 +12,15 @@ package enum PortAssignment {
     var result = try numberingPorts(of: template, previous: previous, in: view)
     guard !result.ports.isEmpty, result.network == .bridge else { return result }
     let earlier = Dictionary(grouping: previous?.ports ?? [], by: \.hostPort)
+    let limited = template.ports.first { $0.publicNodes != nil || $0.isPublic != nil }
     for (index, port) in result.ports.enumerated() {
       let old = earlier[port.hostPort]?.first { ($0.hostIP, $0.transport) == (port.hostIP, port.transport) }
       let allowsIPv6 = port.hostIP.isEmpty || port.hostIP.contains(":")
+      // A port that a flag adds or replaces must not undo the service's choice.
+      if port.isOnEveryAddress, port.publicNodes == nil, port.isPublic == nil {
+        result.ports[index].publicNodes = (old ?? limited)?.publicNodes
+        if old == nil { result.ports[index].isPublic = limited?.isPublic }
+      }
       result.ports[index].servesIPv6 = allowsIPv6 && (port.servesIPv6 || old?.servesIPv6 ?? true)
     }
     return result

@@ -49,6 +49,8 @@ extension Deploy {
       try transaction.put(deployed)
     }
     _ = try IngressRules.claimHosts(of: [service.id], in: &transaction)
+    if let stack, transaction.view.stack(stack) == nil { try StackRecords.syncStack(stack, in: &transaction) }
+    try StackMachines.record(self, in: &transaction)
     return RunTemplate(service: service, findings: findings.filter { $0.severity == .warning } + leftInDocker)
   }
 

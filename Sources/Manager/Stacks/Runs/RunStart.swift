@@ -65,6 +65,14 @@ package struct RunStart: Sendable {
     if service.spec.mode == .global { task.nodeID = try run.preferredNode ?? Self.firstNode(for: service, in: view) }
     override(&task.spec.container)
     task.spec.ports = ports
+    // The run may not get the client's node, which is the one that its user has chosen.
+    if stored.spec.stack.flatMap(view.stack)?.isProject == true {
+      let nodes = PortAudience.deployingNode(NodeID(request.localNodeID), in: view).map { [$0] } ?? []
+      for index in task.spec.ports.indices where task.spec.ports[index].isOnEveryAddress {
+        task.spec.ports[index].publicNodes = nodes
+        task.spec.ports[index].isPublic = service.spec.task.ports.first?.isPublic
+      }
+    }
     task.spec = try PortAssignment.assigningPorts(of: task.spec, in: view)
     if request.servicePorts { task.spec.ports += service.spec.task.ports }
     if let address = hostAddress(for: service.spec, in: view) { task.spec.bindPorts(to: address) }

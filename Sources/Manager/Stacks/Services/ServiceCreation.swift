@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import Ingress
 import ManagerCore
 import OCI
 import Orchestration
@@ -11,6 +12,7 @@ package enum ServiceCreation {
   ) throws -> ClusterService {
     if let other = transaction.view.service(named: spec.name) { throw other.nameIsTaken }
     var service = try NetworkRules.newService(id: id, spec: spec, in: transaction.view)
+    service.guardsPrivateNames = spec.mayBePublished
     if let down = transaction.view.downService(spec), down.image == spec.task.container.image {
       service.imageDigests[service.revision] = down.digest
     }

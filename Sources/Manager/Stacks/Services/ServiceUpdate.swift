@@ -1,6 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 import DataRules
+import Ingress
 import ManagerCore
 import OCI
 import WarrenAPI
@@ -138,6 +139,7 @@ package struct ServiceUpdate: Sendable {
       }
       spec.task = old.spec.task
       new.spec = spec
+      new.guardsPrivateNames = spec.mayBePublished
       if let restoration {
         new.restore(template, digest: restoredDigest, as: restoration, at: now)
       } else {

@@ -135,10 +135,9 @@ package struct Deploy: Sendable {
       try StackSources.requireSameData(of: outcome.services, in: transaction)
     }
     try intent?.finish(&outcome, in: &transaction, now: context.now)
+    try intent?.record(self, in: &transaction)
+    try Scripts.mark(inStack: stack, in: &transaction)
     if let stack, let files = intent?.wire.files {
-      if let finding = ProjectFiles.replacement(by: files, of: self, in: transaction, context) {
-        outcome.findings.append(finding)
-      }
       try ProjectFiles.label(outcome.services, with: files, in: &transaction)
       try ProjectFiles.keep(files, ofStack: stack, sealer: context.sealer, in: &transaction)
     }

@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterStore
 import ManagerCore
 import OCI
+import WarrenAPI
 import WarrenProto
 
 /// Adapts the declared services to the cluster's current state.
@@ -18,10 +19,14 @@ struct DeployIntent: Sendable {
 
   func decide(_ deploy: inout Deploy, in view: StoreView) throws(WarrenError) {
     var changing: [TaskSpec] = []
+    let isProject = isProject(deploy.stack, in: view)
+    let audience = PortAudience(
+      view: view, localNode: deploy.localNode, limitsNewPorts: isProject || wire.fromComposeUp)
     for (index, var service) in deploy.services.enumerated() {
       let old = view.service(named: service.spec.name)
       if service.version == 0 { service.version = old?.meta.version ?? 0 }
       if old == nil { try Self.requireFreeContainerName(for: service.spec, in: view) }
+      if isProject { try followCompose(&service.spec) }
       if scope.recreated.contains(service.spec.name) { service.recreates = true }
       service.renewsAnonymousVolumes = scope.renewAnonymousVolumes
       if scope.noStart { service.starts = false }
@@ -34,8 +39,9 @@ struct DeployIntent: Sendable {
         service.spec.task = old.spec.task
         service.relativeMounts = []
       } else {
-        let earlier = old?.spec ?? view.downSpecs(ofStack: service.spec.stack).first { $0.name == service.spec.name }
-        deploy.remarks += try adapt(&service.spec, replacing: earlier, in: view)
+        let earlier = Self.lastDeployed(service.spec, in: view)
+        deploy.remarks += try adapt(&service.spec, replacing: old?.spec ?? earlier, in: view)
+        audience.choose(for: &service.spec, replacing: earlier)
         changing.append(service.spec.task)
       }
       deploy.services[index] = service
@@ -49,6 +55,10 @@ struct DeployIntent: Sendable {
   /// Runs after the deploy is applied, for the steps that need to compare the old and new services.
   func finish(_ outcome: inout Deploy.Outcome, in transaction: inout StoreTransaction, now: Timestamp) throws {
     for new in outcome.services.compactMap(transaction.view.service) {
+      if wire.services.contains(where: \.hasLifeCycle) {
+        let earlier = Self.lastDeployed(new.spec, in: transaction.base)
+        outcome.findings += PortAudience.findings(for: new.spec, replacing: earlier, in: transaction.view)
+      }
       guard let old = transaction.base.service(new.id) else { continue }
       if let finding = Self.lifeCycleChange(from: old.spec.task, to: new.spec) { outcome.findings.append(finding) }
       // Only an unchanged service needs to be started explicitly, since the tasks of a new revision start anyway.
@@ -56,6 +66,41 @@ struct DeployIntent: Sendable {
         try ControlRules.control(new, .start, grace: nil, now: now, in: &transaction)
       }
     }
+  }
+
+  /// Stores what the deploy has decided about its stack.
+  func record(_ deploy: Deploy, in transaction: inout StoreTransaction) throws {
+    guard var stack = deploy.stack.flatMap(transaction.view.stack) else { return }
+    if !stack.isProject, isProject(stack.name, in: transaction.base) {
+      stack.isProject = true
+      try transaction.put(stack)
+    }
+    try StackMachines.record(deploy, in: &transaction)
+  }
+
+  /// The command that creates a stack decides. Volumes and one-off commands may be there before that.
+  private func isProject(_ name: String?, in view: StoreView) -> Bool {
+    guard let name else { return false }
+    let stack = view.stack(name)
+    let isNew = stack?.downServices.isEmpty != false && view.services(ofStack: name).allSatisfy(\.spec.isOnlyForRuns)
+    return stack?.isProject == true || isNew && wire.fromComposeUp
+  }
+
+  private func followCompose(_ spec: inout ServiceSpec) throws(WarrenError) {
+    guard let declared = wire.services.first(where: { $0.spec.name == spec.name }), declared.hasLifeCycle else {
+      throw WarrenError(
+        .failedPrecondition,
+        "this client is too old to deploy a project that 'compose up' has created; nothing was changed; upgrade it")
+    }
+    spec.follow(ComposeLifeCycle(wire: declared.lifeCycle))
+    spec.task.restart.isUnstated = !declared.lifeCycle.statesRestart
+    try spec.validate()
+  }
+
+  /// The spec that the service has from its last deploy, even if it is down.
+  private static func lastDeployed(_ spec: ServiceSpec, in view: StoreView) -> ServiceSpec? {
+    if let stored = view.service(named: spec.name)?.spec, !stored.isOnlyForRuns { return stored }
+    return view.downSpecs(ofStack: spec.stack).first { $0.name == spec.name }
   }
 
   private func adapt(
@@ -170,4 +215,8 @@ struct DeployIntent: Sendable {
     let text = "service \(spec.name) changes from \(cause): \(changes.joined(separator: ", "))"
     return Finding(.lifeCycleChanged, ObjectName(.service, spec.name), text: text)
   }
+}
+
+extension ServiceSpec {
+  fileprivate var isOnlyForRuns: Bool { labels[Self.undeployedLabel] != nil }
 }

@@ -33,6 +33,9 @@ package struct IngressChange: Sendable {
     if request.clearTrustedProxies_p || !request.trustedProxies.isEmpty {
       settings.trustedProxies = request.trustedProxies
     }
+    if request.clearPrivateClients_p || !request.privateClients.isEmpty {
+      settings.privateClients = request.privateClients
+    }
     try settings.validate()
     return settings
   }

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import ManagerCore
 
-/// Chooses the node for a service that publishes a port on one address. Pure.
+/// Chooses the node for a service that publishes a port on one address, or for public clients of one node. Pure.
 ///
 /// The node is a preference, not a constraint, so that a database on `127.0.0.1:5432` can still move and fail over.
 enum PortNodes {
@@ -17,7 +17,12 @@ enum PortNodes {
 
   private static func node(for service: ClusterService, localNode: NodeID?, in view: StoreView) -> NodeID? {
     let addresses = service.spec.task.addressBoundPorts.map(\.hostIP)
-    if addresses.isEmpty || service.spec.mode == .global { return nil }
+    if service.spec.mode == .global { return nil }
+    if addresses.isEmpty {
+      // Beside its task on any other node, the port would answer no public client.
+      let audience = service.spec.task.ports.first { !$0.isMesh }?.audience ?? []
+      return audience.count == 1 ? audience.first : nil
+    }
     let workers = view.nodes.filter(\.isWorker).sorted { ($0.meta.createdAt, $0.id) < ($1.meta.createdAt, $1.id) }
     let owners = workers.filter { $0.description.underlay?.addresses.contains(where: addresses.contains) == true }
     if owners.count == 1 { return owners.first?.id }

@@ -45,24 +45,6 @@ package enum ProjectFiles {
     }
   }
 
-  /// Warns of a deploy that changes a stack which was deployed from another machine and another directory. Those are
-  /// probably two projects with one name. Call it before `keep`, and after the deploy has changed the services.
-  static func replacement(
-    by files: Warren_V1_ProjectFiles, of deploy: Deploy, in transaction: StoreTransaction, _ context: Deploy.Context
-  ) -> Finding? {
-    let before = transaction.base
-    guard let name = deploy.stack, !files.machine.isEmpty, !before.services(ofStack: name).isEmpty,
-      let changed = transaction.view.services(ofStack: name).first(where: { before.service($0.id)?.spec != $0.spec }),
-      let old = try? Self.files(ofStack: name, sealer: context.sealer, in: before).files, !old.machine.isEmpty,
-      old.machine != files.machine, old.directory != files.directory
-    else { return nil }
-    let undo = context.isDryRun ? "" : "run 'warren stack rollback \(name)', and "
-    let text =
-      "stack \(name) was deployed from \(old.directory) on \(old.machine), and these files replace that project and "
-      + "use its volumes; to keep both, \(undo)give this one another name, as with 'name:' in its file"
-    return Finding(.overwritten, ObjectName(.service, changed.spec.name), text: text)
-  }
-
   package static func files(
     ofStack name: String, sealer: SecretSealer, in view: StoreView
   ) throws -> Warren_V1_GetStackFilesResponse {

@@ -16,6 +16,7 @@ package enum StackRecords {
     if stack.members.isEmpty || stack.deleting {
       if stack.downServices.isEmpty {
         try DeployHistory.dropDeploys(stack.deploys, of: &stack, in: &transaction)
+        stack.isProject = false
       } else if stack.deleting {
         try DeployHistory.dropSecretValues(of: &stack, in: &transaction)
       }

@@ -32,6 +32,8 @@ package struct Finding: Hashable, Sendable {
     case fileUnreadable
     /// Warren moves one of its own listeners off its default port, so that the service can publish that port.
     case portYielded = 30
+    /// Says on which nodes a new or changed port answers public clients.
+    case portAudience
     /// Warren itself holds the port on some node, so the port is not published on every node.
     case portTaken = 40
     case notBuilt
@@ -100,7 +102,7 @@ package struct Finding: Hashable, Sendable {
   package var severity: Severity {
     switch kind {
     case .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .dataKept, .dataNew: .info
-    case .portYielded, .drillHealthy: .info
+    case .portYielded, .portAudience, .drillHealthy: .info
     case .standby, .drillStarted, .drillSkipped: .warning
     case .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged, .buildReplaced: .warning
     case .missingExternal, .unplaceable, .orphaned, .dataLeft, .leftInDocker: .warning

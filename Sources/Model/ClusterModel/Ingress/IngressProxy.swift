@@ -14,6 +14,8 @@ package enum IngressProxy {
   /// The URL path at which the node's daemon tells the proxy whether the node can reach the rest of the cluster (see
   /// `AddressFitness`). The proxy's health check at `healthPath` includes that result.
   package static let fitnessPath = "/.well-known/warren/fitness"
+  /// The URL path at which the node's daemon has the answer for a public client that asks for a private name.
+  package static let refusalPath = "/.well-known/warren/private"
   /// The proxy forwards ACME challenge requests to this port on the loopback interface of its container.
   package static let challengePort: UInt16 = 8402
   /// The source address that the proxy sees for IPv6 clients. The node relays them over IPv4, with a PROXY header.

@@ -35,6 +35,10 @@ package struct IngressRoute: Hashable, Sendable, Identifiable {
   package var isBehindProxy = false
   /// The service's Traefik labels, adapted to the ingress.
   package var labels: [String: String] = [:]
+  /// Traefik's matchers of the names that only private clients get.
+  package var privateRules: [String] = []
+  /// `IngressSettings.privateClients`, if the route has such names.
+  package var privateClients: [String] = []
 
   package init(id: ServiceID, name: String, virtualIP: IPv4Address) {
     self.id = id

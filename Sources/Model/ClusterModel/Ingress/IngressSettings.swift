@@ -15,6 +15,8 @@ package struct IngressSettings: Hashable, Sendable {
   /// The networks whose requests may set the client's address and scheme in forwarded headers. The list is passed to
   /// the proxy as a command-line argument.
   package var trustedProxies: [String] = []
+  /// The networks whose clients get the private host names, beside `PrivateClients`.
+  package var privateClients: [String] = []
   package var address: FloatingAddress?
   package var unknown = UnknownFields()
 

@@ -93,6 +93,8 @@ package struct ExecCommand: Sendable, Equatable {
   package var size: TerminalSize?
   /// Whether the command runs detached: its output is discarded, and the caller does not wait for it to end.
   package var isDetached = false
+  /// If set, no command runs: the input and output are those of a TCP connection to this port of the task.
+  package var port: UInt16?
 
   package init(arguments: [String]) { self.arguments = arguments }
 }

@@ -44,11 +44,16 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   /// is the same as the running digest.
   package var pulledDigest = ""
   package var scheduleState = ScheduleState()
-  /// The preferred node for the first replica. Set if the service publishes a port on a specific host address.
+  /// The preferred node for the first replica. Set for a port on one host address, and by `docker -H`.
   package var portNode: NodeID?
   /// A node that has the service's pulled image and none of its tasks. A task that loses its node prefers this one,
   /// since the registry may refuse the image by then: a login from a CI job soon expires.
   package var spareImageNode: NodeID?
+  /// Whether the service is in a project and serves nothing, so that it is a script or a scheduler. See `Scripts`.
+  package var isScript = false
+  /// Whether the ingress serves the service's private host names only to private clients. False for a service that was
+  /// last deployed by 0.8.0 or earlier.
+  package var guardsPrivateNames = false
   package var unknown = UnknownFields()
 
   package init(id: ServiceID, spec: ServiceSpec) {

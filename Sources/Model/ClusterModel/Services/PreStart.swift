@@ -30,8 +30,8 @@ extension ClusterTask {
     return "pre_start[\(run.step - 1)] failed: \(status.message.isEmpty ? "it was stopped" : status.message)"
   }
 
-  /// Turns a run of the service's template into a step. As in Compose, the step has the service's variables, mounts and
-  /// networks, but not its user, entrypoint, privileges or limits.
+  /// Turns a run of the service's template into a step. As in Compose, the step has the service's settings, apart
+  /// from the command and what it overrides.
   mutating func become(_ step: LifecycleHook) {
     if !step.image.isEmpty {
       spec.container.image = step.image
@@ -39,19 +39,14 @@ extension ClusterTask {
       // A service that Warren has built has the policy `never`, which is not meant for other images.
       if spec.container.options.pullPolicy == .never { spec.container.options.pullPolicy = .missing }
     }
-    spec.limits = Resources()
+    step.settings?.apply(to: &spec)
     spec.reservations = Resources()
-    spec.container.entrypoint = nil
     spec.container.args = step.command
-    spec.container.user = step.user
-    spec.container.workingDirectory = step.workingDirectory
+    if !step.user.isEmpty { spec.container.user = step.user }
+    if !step.workingDirectory.isEmpty { spec.container.workingDirectory = step.workingDirectory }
     spec.container.env += step.env
-    spec.container.readOnly = false
-    spec.container.capAdd = []
-    spec.container.capDrop = []
     spec.container.options.unsetEnv.removeAll(where: step.env.map(\.keyAndValue.key).contains)
-    spec.container.options.memorySwapBytes = 0
-    spec.container.options.isPrivileged = step.isPrivileged
+    if step.isPrivileged { spec.container.options.isPrivileged = true }
     spec.container.options.postStart = []
     spec.container.options.preStop = []
   }
@@ -60,5 +55,9 @@ extension ClusterTask {
 extension ContainerSpec {
   /// The images that steps of `pre_start` run in place of the service's.
   package var stepImages: [String] { options.preStart.map(\.image).filter { !$0.isEmpty } }
-  package var hasPrivilegedStep: Bool { options.preStart.contains(where: \.isPrivileged) }
+  package var hasPrivilegedStep: Bool {
+    options.preStart.contains { $0.isPrivileged || $0.settings?.isPrivileged == true }
+  }
+  /// The capabilities that the container or one of its steps adds.
+  package var addedCapabilities: [String] { capAdd + options.preStart.flatMap { $0.settings?.capAdd ?? [] } }
 }

@@ -7,7 +7,11 @@ package struct ContainerOptions: Hashable, Sendable {
   }
 
   /// Where a container's output goes in addition to the task's log files.
-  package enum LogDriver: String, Sendable, CaseIterable, Codable { case local, journald, gelf }
+  package enum LogDriver: String, Sendable, CaseIterable, Codable {
+    case local, journald, gelf
+    /// No output is kept or sent on.
+    case discard = "none"
+  }
 
   /// The placeholder for the node's own address in `extraHosts`.
   package static let hostGateway = "host-gateway"

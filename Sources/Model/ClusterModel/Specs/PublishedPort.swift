@@ -13,6 +13,10 @@ package struct PublishedPort: Hashable, Sendable {
   /// Whether the port is also served on IPv6. A manager sets this only for newly published ports, so that an upgrade
   /// alone opens no port on IPv6.
   package var servesIPv6 = false
+  /// The nodes on which the port answers clients with a public address; nil for every node. A manager chooses them.
+  package var publicNodes: [NodeID]?
+  /// `x-warren.public`: whether public clients are answered on every node, or on none. It overrides `publicNodes`.
+  package var isPublic: Bool?
   package var unknown = UnknownFields()
 
   package init(hostIP: String = "", hostPort: UInt16, containerPort: UInt16, transport: TransportProtocol = .tcp) {
@@ -27,6 +31,15 @@ package struct PublishedPort: Hashable, Sendable {
   package func conflicts(with other: Self) -> Bool {
     hostPort != 0 && transport == other.transport && hostPort == other.hostPort
       && (hostIP == other.hostIP || hostIP.isWildcard || other.hostIP.isWildcard || isIPv6Only && other.isIPv6Only)
+  }
+
+  package var isOnEveryAddress: Bool { hostIP.isWildcard }
+
+  /// The nodes that answer public clients; nil for every node. Private clients are answered wherever the port is open.
+  package var audience: [NodeID]? { isPublic == true ? nil : isPublic == false ? [] : publicNodes }
+
+  package func answersPublicClients(on node: NodeID?) -> Bool {
+    audience.map { nodes in nodes.contains { $0 == node } } ?? true
   }
 
   /// Whether the port is published on one specific IPv6 address. Two such ports with the same number conflict even on

@@ -44,6 +44,8 @@ package struct TaskSpec: Hashable, Sendable {
   /// Whether the service has Compose's life cycle rather than Swarm's. With Compose's life cycle, a container keeps its
   /// files across restarts.
   package var followsCompose: Bool { container.options.keepsFiles }
+
+  package var hasDockersDelays: Bool { followsCompose && restart.delay == RestartPolicy().delay }
 }
 
 package struct Placement: Hashable, Sendable {
@@ -63,13 +65,15 @@ package struct RestartPolicy: Hashable, Sendable {
   package enum Condition: UInt8, Sendable { case any = 1, onFailure, none }
 
   package var condition = Condition.any
-  /// The first delay. It doubles with each attempt up to 60 s, and is reset once a container has run for 60 s.
+  /// The first delay; see `RestartDecider`.
   package var delay: Duration = .seconds(1)
   /// How many restarts are tried before the task is given up; 0 means no limit.
   package var maxAttempts = 0
   /// The sliding window in which restarts count towards `maxAttempts`. Time spent waiting between restarts does not
   /// advance the window. Zero means that every restart counts.
   package var window: Duration = .zero
+  /// Whether the service is in a project, and its file has no restart policy. A script then stays down when it fails.
+  package var isUnstated = false
   package var unknown = UnknownFields()
 
   package init() {}

@@ -62,9 +62,10 @@ extension ServiceSpec {
   /// - Parameters:
   ///   - old: the templates of the tasks that are replaced, if known.
   ///   - anonymousVolume: a path at which those tasks have an anonymous volume.
-  package func order(of policy: UpdatePolicy, replacing old: [TaskSpec] = [], anonymousVolume: String? = nil) -> (
-    order: UpdatePolicy.Order, reason: String?
-  ) {
+  ///   - isScript: the service's `isScript`.
+  package func order(
+    of policy: UpdatePolicy, replacing old: [TaskSpec] = [], anonymousVolume: String? = nil, isScript: Bool = false
+  ) -> (order: UpdatePolicy.Order, reason: String?) {
     if let order = policy.order { return (order, nil) }
     if ([task] + old).contains(where: { $0.network == .host && !$0.ports.isEmpty }) {
       return (.stopFirst, "with the host's network two tasks cannot have the same port")
@@ -76,6 +77,7 @@ extension ServiceSpec {
     // Blue-green always overlaps old and new tasks, so skip the remaining checks that could force stop-first.
     if case .blueGreen = policy.strategy { return (.startFirst, nil) }
     if let anonymousVolume { return (.stopFirst, "two tasks of a slot would write to \(anonymousVolume) at once") }
+    if isScript, mode.replicas == 1 { return (.stopFirst, "a container that serves nothing should not run twice") }
     if mode == .global, task.reservations != Resources() {
       return (.stopFirst, "a node may have no room for two tasks")
     }

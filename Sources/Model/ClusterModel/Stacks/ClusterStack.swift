@@ -30,6 +30,10 @@ package struct ClusterStack: Hashable, Sendable, Identifiable {
   package var downDeploy: UInt64 = 0
   /// Nil unless the last deploy that an administrator made on a node was from a git checkout.
   package var source: StackSource?
+  /// Whether `compose up` or a takeover from Docker created the stack. All its services then have Compose's life cycle.
+  package var isProject = false
+  /// The machines that have deployed the stack or named it, with the latest last: node ids, or else host names.
+  package var machines: [String] = []
   package var unknown = UnknownFields()
 
   package static let mostDeploys = 10

@@ -54,6 +54,8 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var startsAfter: [String] = []
   /// Those of `startsAfter` that must be healthy. After a boot, the node starts this task when their tasks are.
   package var startsAfterHealthy: [String] = []
+  /// The service's `isScript`.
+  package var isScript = false
   /// The task's address in the cluster network, the same for all attempts. With host networking it is the node's
   /// address. Nil outside the cluster network.
   package var address: IPv4Address?
@@ -107,6 +109,13 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
     else { return nil }
     return "\(serviceName) is restarted after status 0, because 'deploy' gives it Swarm's life cycle; "
       + "to run it once, add 'restart: on-failure'"
+  }
+
+  /// Whether the task is a script without a restart policy, and has failed by itself. Its first steps may have had their
+  /// effect, so it must not run again.
+  package func staysDown(after exit: ExitStatus?) -> Bool {
+    guard isScript, spec.restart.isUnstated, let exit else { return false }
+    return exit.code != 0 && [.exited, .outOfMemory].contains(exit.cause)
   }
 
   /// The image's own health check, if it applies. It serves as readiness and liveness check when the spec has neither.

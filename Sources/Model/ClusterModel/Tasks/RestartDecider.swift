@@ -2,7 +2,7 @@
 ///
 /// The worker keeps this value in its journal with the task, so that a restart of Warren neither resets the backoff nor
 /// grants new attempts. The delay starts at the policy's `delay`, doubles with each restart up to a minute, and is
-/// reset once an attempt has run for a minute.
+/// reset once an attempt has run for a minute. Docker's delays start at 100 ms, and are reset after 10 s.
 package struct RestartDecider: Hashable, Sendable, Codable {
   package enum Outcome: Hashable, Sendable {
     /// The container's process ended; 0 is success.
@@ -22,6 +22,9 @@ package struct RestartDecider: Hashable, Sendable, Codable {
   package static let longestDelay: Duration = .seconds(60)
   package static let healthyAfter: Duration = .seconds(60)
 
+  /// How many more restarts Docker's delays need to add up to the same time.
+  package static let dockersExtraAttempts = 3
+
   /// The exponent of the backoff: the number of consecutive restarts without a healthy attempt between them.
   private var step = 0
   /// The times of recent restarts in nanoseconds since the epoch, oldest first. Kept only if the policy has a window.
@@ -35,9 +38,9 @@ package struct RestartDecider: Hashable, Sendable, Codable {
   /// - Parameters:
   ///   - ranFor: how long the process ran; zero when it never did. Measured by a monotonic clock where possible.
   ///   - now: when the attempt ended, for counting restarts within the policy's window.
-  package mutating func attemptEnded(_ outcome: Outcome, ranFor: Duration, policy: RestartPolicy, now: Timestamp)
-    -> Decision
-  {
+  package mutating func attemptEnded(
+    _ outcome: Outcome, ranFor: Duration, policy: RestartPolicy, hasDockersDelays: Bool = false, now: Timestamp
+  ) -> Decision {
     let succeeded = outcome == .exited(code: 0)
     let finalState = succeeded ? TaskState.complete : .failed
     switch policy.condition {
@@ -49,8 +52,10 @@ package struct RestartDecider: Hashable, Sendable, Codable {
     if policy.maxAttempts > 0, restartsCounted(policy.window, now: now) >= policy.maxAttempts {
       return .giveUp(state: finalState, reason: "stopped retrying after \(counted(policy.maxAttempts, "restart"))")
     }
-    if ranFor >= Self.healthyAfter { step = 0 }
-    let delay = Self.delay(first: policy.delay, step: step)
+    // Docker does not retry a failed start, and a registry should not be asked that fast.
+    let isLikeDocker = hasDockersDelays && outcome != .couldNotStart
+    if ranFor >= (isLikeDocker ? .seconds(10) : Self.healthyAfter) { step = 0 }
+    let delay = Self.delay(first: isLikeDocker ? .milliseconds(100) : policy.delay, step: step)
     step = min(step + 1, 64)
     granted += 1
     if policy.maxAttempts > 0, policy.window > .zero {

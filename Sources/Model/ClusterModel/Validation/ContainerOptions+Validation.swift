@@ -57,8 +57,8 @@ extension ContainerOptions {
         "docker-logs is not valid", "the service has no Docker API", "mount /var/run/docker.sock, or add --docker-api")
     }
     for hook in preStart + postStart + preStop { try hook.validate() }
-    if (postStart + preStop).contains(where: { !$0.image.isEmpty }) {
-      throw .invalid("a hook is not valid", "only a step of pre_start has an image", "leave the image out")
+    if (postStart + preStop).contains(where: { !$0.image.isEmpty || $0.settings != nil }) {
+      throw .invalid("a hook is not valid", "only a step of pre_start has an image and settings", "leave them out")
     }
     if cpuShares != 0, !(2...262_144).contains(cpuShares) {
       throw .outOfRange("CPU shares \(cpuShares)", use: "2 to 262144")

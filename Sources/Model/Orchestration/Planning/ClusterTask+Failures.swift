@@ -7,14 +7,21 @@ extension ClusterTask {
   package var keepsFailing: Bool {
     guard status.state == .waiting, !status.isStopped, status.lastExit?.isOwnFault == true else { return false }
     if couldNotStart { return status.attempt >= 2 }
-    return status.attempt >= 5 || status.attempt >= 3 && meta.updatedAt - meta.createdAt >= .seconds(10)
+    // With Docker's delays, an attempt ends just after any given time. With the others, the next may be 8 s away.
+    let patience: Duration = spec.hasDockersDelays ? .seconds(15) : .seconds(10)
+    return status.attempt >= manyAttempts || status.attempt >= 3 && meta.updatedAt - meta.createdAt >= patience
   }
+
+  /// The number of restarts whose delays add up to about 15 seconds.
+  private var manyAttempts: Int { 5 + (spec.hasDockersDelays ? RestartDecider.dockersExtraAttempts : 0) }
 
   /// Whether a service that does not require this task's service stops waiting for it.
   package var failsDependants: Bool { status.state == .failed || keepsFailing || status.health?.state == .unhealthy }
 
   /// Whether the task has crashed for about half a minute, so that it is worth trying another node.
-  var hasCrashedRepeatedly: Bool { crashes?.count ?? 0 >= 5 && status.state == .waiting && !status.isStopped }
+  var hasCrashedRepeatedly: Bool {
+    crashes?.count ?? 0 >= manyAttempts && status.state == .waiting && !status.isStopped
+  }
 
   package var couldNotStart: Bool { status.lastExit?.cause == .couldNotStart }
 

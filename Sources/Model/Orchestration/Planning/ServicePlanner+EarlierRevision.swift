@@ -18,10 +18,10 @@ extension ServicePlanner {
 
   /// The task that served before a failed update, if that update is paused and the slot has to leave a node. The slot
   /// then gives up its failing task, and returns to that task's revision. A slot with data does not leave, so an
-  /// earlier revision never starts on data that the failing one has changed.
+  /// earlier revision never starts on data that the failing one has changed. Nor does a script run an old revision.
   func servedTask(of slot: Slot, _ rollout: Rollout) -> ClusterTask? {
     guard rollout.state == .paused, rollout.isPausedByFailure, rollout.kind == .update, !rollout.isBlueGreen,
-      slot.key.node == nil
+      slot.key.node == nil, !service.isScript
     else { return nil }
     let members = members(of: slot).filter { $0.desiredState != .remove }
     guard let failing = members.last(where: { $0.revision == rollout.to }), failing.provenAt == nil,

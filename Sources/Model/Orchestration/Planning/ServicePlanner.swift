@@ -60,6 +60,7 @@ package struct ServicePlanner {
     for task in tasks where task.isMeantToRun {
       planner.tasks[task.id]?.startsAfter = service.spec.startsAfter
       planner.tasks[task.id]?.startsAfterHealthy = service.spec.startsAfterHealthy
+      planner.tasks[task.id]?.isScript = service.isScript
     }
     for task in tasks where !task.isMeantToRun { planner.retire(task, as: task.desiredState) }
     if service.deleting {
@@ -204,6 +205,7 @@ package struct ServicePlanner {
     task.rollbackImage = rollbackImage
     task.startsAfter = service.spec.startsAfter
     task.startsAfterHealthy = service.spec.startsAfterHealthy
+    task.isScript = service.isScript
     task.nodeID = slot.key.node
     task.isStandby = standsBy(template, in: slot)
     task.status = TaskStatus(state: .pending, since: now)

@@ -58,7 +58,7 @@ package struct Agenda {
     if let new {
       if new.isRolling { rolling.insert(new.id) } else { rolling.remove(new.id) }
       if old?.rollout?.state != new.rollout?.state || old?.spec != new.spec || old?.revision != new.revision
-        || old?.deleting != new.deleting
+        || old?.deleting != new.deleting || old?.isScript != new.isScript
         || old?.waitsToStart != new.waitsToStart || old?.awaitedJobs != new.awaitedJobs || old?.control != new.control
       {
         services.insert(new.id)

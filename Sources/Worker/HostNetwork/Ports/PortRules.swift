@@ -37,7 +37,10 @@ package struct PortRules: Sendable {
   /// Returns an `nft -f -` transaction that publishes exactly these tasks, and gives all tasks outbound access.
   /// - Parameter trustingLoopback: the addresses of proxies that must distinguish clients on the node's loopback from
   ///   other clients.
-  package func script(publishing tasks: [PublishedTask], trustingLoopback: [String] = []) -> String {
+  /// - Parameter node: this node, on which some ports may answer only private clients.
+  package func script(publishing tasks: [PublishedTask], trustingLoopback: [String] = [], on node: NodeID? = nil)
+    -> String
+  {
     let loopbackRules = trustingLoopback.sorted().map {
       "    ct status dnat ip saddr 127.0.0.0/8 ip daddr \($0) snat to \(IngressProxy.loopbackSource)\n"
     }
@@ -50,7 +53,7 @@ package struct PortRules: Sendable {
           type nat hook prerouting priority -100; policy accept;
           iifname "\(relayLink)" goto publish
           ip daddr 127.0.0.0/8 return
-          fib daddr type local jump publish
+      \(privateRules(tasks, on: node).joined())    fib daddr type local jump publish
         }
         chain output {
           type nat hook output priority -100; policy accept;
@@ -96,6 +99,19 @@ package struct PortRules: Sendable {
       }
 
       """
+  }
+
+  /// The rules that leave a public client's packet to the host, where no program listens on the port. The IPv6 relay
+  /// judges its own clients, and containers are private whatever their range.
+  private func privateRules(_ tasks: [PublishedTask], on node: NodeID?) -> [String] {
+    let ports = tasks.flatMap(\.ports).filter { !$0.answersPublicClients(on: node) }
+    let isOutside = "iifname != \"\(bridge)\" iifname != \"\(LinkNames(bridge: bridge).tasks)\""
+    let isPublic = "ip saddr != { \(PrivateClients.ipv4.joined(separator: ", ")) }"
+    return [PublishedPort.TransportProtocol.tcp, .udp].compactMap { transport in
+      let numbers = Set(ports.filter { $0.transport == transport }.map(\.hostPort)).sorted().map(String.init)
+      if numbers.isEmpty { return nil }
+      return "    \(transport) dport { \(numbers.joined(separator: ", ")) } \(isOutside) \(isPublic) return\n"
+    }
   }
 
   private struct Listener: Hashable {

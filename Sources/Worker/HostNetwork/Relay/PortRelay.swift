@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 
@@ -27,10 +28,17 @@ package enum PortRelay {
     let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
     var channels: [Listener: any Channel] = [:]
     var ports: [RelayedPort] = []
+    let privateClients = NIOLockedValueBox<[ClientRange]>([])
+    var clientsReadAt: ContinuousClock.Instant?
     var served: (text: String, own: [SocketAddress])?
     while case let text = list(), RelayNetwork(file: text) == network {
       defer { usleep(500_000) }
       if text != served?.text { ports = text.split(separator: "\n").compactMap { RelayedPort(line: $0) } }
+      if ports.contains(where: \.isPrivate), clientsReadAt.map({ .now - $0 > .seconds(10) }) ?? true {
+        let clients = ClientRange.privateHere()
+        privateClients.withLockedValue { $0 = clients }
+        clientsReadAt = .now
+      }
       // List the addresses only if a port needs them, because the kernel describes every container's link as well.
       let devices = ports.contains(where: needsOwnAddresses) ? try? System.enumerateDevices() : nil
       let own = (devices ?? []).compactMap(\.address).filter { $0.protocol == .inet6 }
@@ -40,7 +48,9 @@ package enum PortRelay {
         try? channels.removeValue(forKey: listener)?.close().wait()
       }
       for listener in wanted where channels[listener] == nil {
-        let route = RelayRoute(port: listener.port, network: network, namespace: namespace)
+        let route = RelayRoute(port: listener.port, network: network, namespace: namespace) {
+          privateClients.withLockedValue { $0 }
+        }
         channels[listener] = try? bind(listener, to: route, on: loop).wait()
       }
       // If a port failed to bind, try again in the next iteration: another program may have released it by then.

@@ -16,6 +16,8 @@ struct RelayRoute: Sendable {
   let network: RelayNetwork
   /// An event loop whose thread is in the relay's network namespace.
   let namespace: any EventLoop
+  /// The clients that a private port answers. They change with the node's addresses.
+  var privateClients: @Sendable () -> [ClientRange] = { [] }
 
   /// Calls `open` on a thread in the relay's network namespace, or on the current thread for a loopback client. NIO
   /// creates a socket on the calling thread, and the socket stays in that thread's namespace.
@@ -30,8 +32,11 @@ struct RelayRoute: Sendable {
   }
 
   private func ends(for client: SocketAddress?) throws -> Ends {
-    guard case .v6(let address)? = client else { throw SocketAddressError.unsupported }
-    let isLoopback = client?.ipAddress == "::1"
+    guard let client, case .v6(let address) = client else { throw SocketAddressError.unsupported }
+    if port.isPrivate, !privateClients().contains(where: { $0.contains(client) }) {
+      throw ChannelError.ioOnClosedChannel
+    }
+    let isLoopback = client.ipAddress == "::1"
     let bytes = withUnsafeBytes(of: address.address.sin6_addr) { Array($0) }
     let outsideSource = port.sendsHeader ? IngressProxy.relaySource : network.source(for: bytes).description
     let target = isLoopback ? RelayNetwork.loopbackTarget : RelayNetwork.gateway.description

@@ -91,9 +91,13 @@ package actor Agent {
   /// Returns the id of the task's current container and the task's state, for operations such as logs and exec.
   /// - Throws: `notFound` when this node has no such task, or `unavailable` until recovery is complete.
   package func container(of task: TaskID) throws -> (id: String, state: TaskState) {
-    guard let supervisor = supervisors[task] else { throw missing(task) }
-    let status = latestStatus(of: supervisor)
+    let status = try status(of: task)
     return (status.containerID, status.state)
+  }
+
+  func status(of task: TaskID) throws(WarrenError) -> TaskStatus {
+    guard let supervisor = supervisors[task] else { throw missing(task) }
+    return latestStatus(of: supervisor)
   }
 
   func latestStatus(of supervisor: TaskSupervisor) -> TaskStatus {

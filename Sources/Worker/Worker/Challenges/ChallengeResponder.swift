@@ -75,6 +75,9 @@ package actor ChallengeResponder: NodeReconciler {
       if request.uri.path == IngressProxy.fitnessPath {
         return Response(await self.isFit() ? .ok : .serviceUnavailable, type: "text/plain", text: "")
       }
+      if request.uri.path == IngressProxy.refusalPath {
+        return Response(.forbidden, type: "text/plain", text: PrivateNames.refusal)
+      }
       let answer = await self.answer(toPath: request.uri.path)
       return Response(answer == nil ? .notFound : .ok, type: "text/plain", text: answer ?? "no such challenge\n")
     }

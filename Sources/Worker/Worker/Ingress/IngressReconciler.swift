@@ -1,5 +1,6 @@
 package import ClusterModel
 package import DockerAPI
+import HostNetwork
 package import Logging
 
 /// Gives the node's proxy its routes and certificates from the journal, and keeps them current while it runs.
@@ -12,6 +13,7 @@ package actor IngressReconciler: NodeReconciler {
   private var records: [String: IngressRecord] = [:]
   private var catalog: Catalog?
   private var backends: [IPv4Address: [IPv4Address]] = [:]
+  private var privateClients = ClientRange.privateHere()
   private var serving: Task<Void, Never>?
 
   package init(
@@ -41,12 +43,22 @@ package actor IngressReconciler: NodeReconciler {
 
   /// Retries failed writes of the proxy's configuration. Runs until cancelled.
   package func run() async {
+    async let _: Void = followPrefixes()
     for await _ in failures.stream {
       var backoff = ExponentialBackoff(.milliseconds(100)...(.seconds(10)))
       while (try? await Task.sleep(for: backoff.next())) != nil, !refresh() {}
     }
     serving?.cancel()
     await serving?.value
+  }
+
+  /// A provider may give a home another IPv6 prefix at any time.
+  private func followPrefixes() async {
+    while (try? await Task.sleep(for: .seconds(10))) != nil {
+      guard directory.exists else { continue }
+      let clients = ClientRange.privateHere()
+      if exchange(&privateClients, with: clients) != clients, !refresh() { failures.send() }
+    }
   }
 
   /// Returns the running proxies as broken if their `ProxyDirectory` was deleted, since updates could not reach them.
@@ -85,7 +97,7 @@ package actor IngressReconciler: NodeReconciler {
 
   private func publish() throws {
     if !directory.exists { serving.take()?.cancel() }
-    let configuration = TraefikConfiguration(records.values, backends: backends)
+    let configuration = TraefikConfiguration(records.values, backends: backends, privateClients: privateClients)
     catalog = configuration.catalog
     try directory.write(try configuration.file())
     guard serving == nil else { return }

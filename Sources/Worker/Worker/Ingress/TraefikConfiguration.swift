@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import HostNetwork
 
 /// Traefik's dynamic configuration, as a pure function of the node's ingress records. It has two parts. A file holds
 /// the certificates and the routes of the services' `https` settings. The Docker API serves the services' Traefik
@@ -22,11 +23,16 @@ struct TraefikConfiguration {
   private var certificates: [ProxyCertificate] = []
   private var hasPeers = false
   private let backends: [IPv4Address: [IPv4Address]]
+  private let privateClients: [ClientRange]
 
   /// - Parameter backends: the addresses of the serving tasks behind each virtual IP. A route that has none uses its
   ///   virtual IP.
-  init(_ records: some Sequence<IngressRecord>, backends: [IPv4Address: [IPv4Address]] = [:]) {
+  init(
+    _ records: some Sequence<IngressRecord>, backends: [IPv4Address: [IPv4Address]] = [:],
+    privateClients: [ClientRange] = []
+  ) {
     self.backends = backends
+    self.privateClients = privateClients
     for record in records.sorted(on: \.id) {
       if case .route(let route) = record { routes.append(route) }
       if case .certificate(let certificate) = record { certificates.append(certificate) }
@@ -39,12 +45,16 @@ struct TraefikConfiguration {
     var routers = Self.ownRouters
     var services = ["warren-challenge": Self.service(["http://127.0.0.1:\(IngressProxy.challengePort)"])]
     if hasPeers { Self.addFitness(to: &routers, &services) }
-    for route in routes { add(route, to: &routers, &services) }
+    for route in routes {
+      add(route, to: &routers, &services)
+      routers.merge(PrivateNames(route, clients: privateClients).routers) { $1 }
+    }
     let middlewares: [String: Section] = [
       "warren-redirect": ["redirectScheme": ["scheme": "https", "permanent": true]],
       // Traefik retries only requests that reached no task. Five attempts last long enough for the WireGuard mesh to
       // detect a dead node, even if every attempt is a connection timeout.
       Self.retry: ["retry": ["attempts": 5, "initialInterval": "100ms"]],
+      PrivateNames.middleware: ["replacePath": ["path": IngressProxy.refusalPath]],
       "warren-await-daemon": ["retry": ["attempts": 30, "initialInterval": "1s"]],
     ]
     // Close idle connections after 1 s, before the backend does (after 2 s or more). A request would fail if it were
@@ -140,20 +150,20 @@ struct TraefikConfiguration {
       "traefik.http.routers.warren-ingress-health.service": "ping@internal",
       "traefik.http.services.warren-ingress-health.loadbalancer.server.port": "80",
     ]
-    return Catalog((routes.filter { !$0.labels.isEmpty } + [health]).map(Self.record))
+    return Catalog((routes.filter { !$0.labels.isEmpty } + [health]).map(record))
   }
 
-  private static func record(_ route: IngressRoute) -> CatalogRecord {
+  private func record(_ route: IngressRoute) -> CatalogRecord {
     var spec = ServiceSpec(name: route.name, task: TaskSpec(container: ContainerSpec(image: "")))
-    spec.labels = route.labels
+    spec.labels = PrivateNames(route, clients: privateClients).labels
     // Make Traefik use the service's virtual IP, not the tasks' addresses.
     spec.labels["traefik.swarm.lbswarm"] = "true"
-    for key in ruleKeys(of: route) {
+    for key in Self.ruleKeys(of: route) {
       let middlewares = "\(key.dropLast("rule".count))middlewares"
       let own = route.labels[middlewares]?.split(separator: ",") ?? []
-      spec.labels[middlewares] = (own + ["\(retry)@file"]).joined(separator: ",")
+      spec.labels[middlewares] = (own + ["\(Self.retry)@file"]).joined(separator: ",")
       guard route.isBehindProxy else { continue }
-      spec.labels.merge(forwardedTwin(of: String(key.dropLast(".rule".count)), in: spec.labels)) { own, _ in own }
+      spec.labels.merge(Self.forwardedTwin(of: String(key.dropLast(".rule".count)), in: spec.labels)) { own, _ in own }
     }
     let ports = route.labels.keys.filter { $0.hasPrefix("traefik.http.") && $0.hasSuffix(".server.port") }
     for key in ports where route.usesGRPC {

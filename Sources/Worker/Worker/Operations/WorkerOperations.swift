@@ -58,13 +58,16 @@ package struct WorkerOperations: NodeOperations {
     in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>
   ) async throws -> AsyncThrowingStream<ExecOutput, any Error> {
     let container = try await agent.container(of: task)
-    if command.arguments.isEmpty {
+    if command.arguments.isEmpty, command.port == nil {
       return try await runtime.attachments.attach(to: container.id, size: command.size, input: input)
     }
     guard container.state == .running else {
       throw WarrenError(
         .failedPrecondition, "Task \(task) is not running (it is \(container.state)); see 'warren task inspect \(task)'"
       )
+    }
+    if let port = command.port {
+      return try await runtime.connect(to: port, of: agent.status(of: task), input: input)
     }
     // Check containerd first, so that a hung containerd is reported after 5 s instead of after exec's own timeout.
     _ = try await runtime.version(within: .seconds(5))

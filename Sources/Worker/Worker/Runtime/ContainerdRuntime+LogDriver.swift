@@ -11,6 +11,7 @@ extension ContainerdRuntime {
   func logForwarding(of task: ClusterTask, _ recipe: ContainerRecipe) -> [String] {
     switch logDriver(of: task) {
     case .local: return []
+    case .discard: return ["none"]
     case .journald: return task.journalFields
     case .gelf:
       guard let receiver = task.spec.container.options.logReceiver else { return [] }

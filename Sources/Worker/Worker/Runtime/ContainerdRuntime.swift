@@ -87,7 +87,8 @@ package struct ContainerdRuntime: ContainerRuntime {
     created.warnings = warnings(about: container.task)
     let recipe = try recipe(container, image, inputs, created)
     if let run = container.task.run, run.isAttached {
-      let process = try await AttachedProcess(recipe, isLogged: !run.isRemovedAfterwards, in: containerStore)
+      let isLogged = !run.isRemovedAfterwards && recipe.spec.options.logDriver != .discard
+      let process = try await AttachedProcess(recipe, isLogged: isLogged, in: containerStore)
       attachments.add(process, as: container.id)
     } else {
       try await containerStore.create(recipe)

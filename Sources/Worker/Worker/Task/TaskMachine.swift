@@ -133,11 +133,12 @@ package struct TaskMachine: Sendable {
       let hasNewOrders = task.desiredState > record.task.desiredState || task.control != record.task.control
       let hasNewSettings =
         task.startsAfter != record.task.startsAfter || task.address != record.task.address || paths != record.task.paths
-        || task.startsAfterHealthy != record.task.startsAfterHealthy
+        || task.startsAfterHealthy != record.task.startsAfterHealthy || task.isScript != record.task.isScript
       let escalates = phase == .stopping && task.control.kills && !record.task.control.kills
       record.task.control = task.control
       record.task.paths = paths
       record.task.leavesFiles = task.leavesFiles
+      record.task.isScript = task.isScript
       record.task.startsAfterHealthy = task.startsAfterHealthy
       (record.task.startsAfter, record.task.address, record.task.lingers) = (
         task.startsAfter, task.address, task.lingers
@@ -350,7 +351,12 @@ package struct TaskMachine: Sendable {
     if record.status.lastExit?.cause == .lostLease, record.task.run == nil {
       return remove(then: .restart(after: .zero, message: message))
     }
-    let decision = record.restarts.attemptEnded(outcome, ranFor: ranFor, policy: record.task.spec.restart, now: now)
+    if record.task.staysDown(after: record.status.lastExit) {
+      return remove(then: .end(.failed, message: "\(message); it serves nothing, and has no restart policy"))
+    }
+    let spec = record.task.spec
+    let decision = record.restarts.attemptEnded(
+      outcome, ranFor: ranFor, policy: spec.restart, hasDockersDelays: spec.hasDockersDelays, now: now)
     switch decision {
     case .giveUp(.failed, _) where record.task.run != nil: return remove(then: .end(.failed, message: message))
     case .giveUp(let state, let reason):

@@ -8,6 +8,7 @@ extension RandomModel {
     value.image = text()
     value.constraints = texts()
     value.trustedProxies = texts()
+    value.privateClients = texts()
     let ip = floatingIP()
     value.address = optional { _ in FloatingAddress(ip: ip, subnet: IPv4Subnet(address: ip, prefixLength: 24)) }
     value.unknown = unknown()
@@ -29,6 +30,8 @@ extension RandomModel {
     route.plainHosts = list { $0.httpsName() }
     route.usesGRPC = bool()
     route.isBehindProxy = bool()
+    route.privateRules = texts()
+    route.privateClients = texts()
     let certificate = ProxyCertificate(id: text(), chain: text(), key: text())
     let plan = AddressPlan(ip: floatingIP(), peers: list { $0.floatingIP() })
     return pick([.route(route), .certificate(certificate), .account(thumbprint: text()), .address(plan), .peers])

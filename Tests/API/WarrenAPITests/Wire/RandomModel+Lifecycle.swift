@@ -14,6 +14,17 @@ extension RandomModel {
 
   mutating func hook() -> LifecycleHook {
     var value = LifecycleHook(command: texts())
+    value.settings = optional { model in
+      var settings = StepSettings()
+      settings.entrypoint = model.optional { $0.texts() }
+      settings.isPrivileged = model.bool()
+      settings.readOnly = model.bool()
+      settings.capAdd = model.texts()
+      settings.capDrop = model.texts()
+      settings.groups = model.texts()
+      settings.limits = model.resources()
+      return settings
+    }
     value.user = text()
     value.workingDirectory = text()
     value.env = texts()

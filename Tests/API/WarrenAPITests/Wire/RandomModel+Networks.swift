@@ -13,6 +13,8 @@ extension RandomModel {
     value.isMesh = bool()
     value.isAssigned = bool()
     value.servesIPv6 = bool()
+    value.isPublic = optional { $0.bool() }
+    value.publicNodes = optional { $0.list { _ in NodeID("n2") } }
     value.unknown = unknown()
     return value
   }

@@ -29,6 +29,7 @@ extension RandomModel {
     value.user = text()
     value.tty = bool()
     value.isDetached = bool()
+    value.port = optional { _ in 5432 }
     value.size = optional { TerminalSize(columns: UInt32($0.count()), rows: UInt32($0.count())) }
     return value
   }

@@ -6,7 +6,8 @@ extension RandomModel {
     .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .missingExternal, .unplaceable, .orphaned,
     .dataLeft,
     .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .fileUnreadable,
-    .standby, .portYielded, .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged, .buildReplaced,
+    .standby, .portYielded, .portAudience, .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged,
+    .buildReplaced,
     .leftInDocker,
     .drillHealthy, .drillStarted, .drillSkipped,
   ]
@@ -38,6 +39,8 @@ extension RandomModel {
         digest: $0.pick([nil, "sha256:a"]))
     }
     value.downDeploy = uint64()
+    value.isProject = bool()
+    value.machines = texts()
     value.source = optional { $0.stackSource() }
     value.unknown = unknown()
     return value

@@ -134,6 +134,7 @@ extension RandomModel {
     value.restart.condition = pick([.any, .onFailure, .none])
     value.restart.delay = duration()
     value.restart.maxAttempts = count()
+    value.restart.isUnstated = bool()
     value.restart.window = duration()
     value.restart.unknown = unknown()
     value.placement.constraints = texts()
@@ -188,6 +189,8 @@ extension RandomModel {
     value.scheduleState = scheduleState()
     value.portNode = optional { _ in NodeID("n1") }
     value.spareImageNode = optional { _ in NodeID("n2") }
+    value.isScript = bool()
+    value.guardsPrivateNames = bool()
     value.pulledDigest = text()
     for _ in 0..<int(0...2) { value.imageDigests[uint64()] = text() }
     for _ in 0..<int(0...2) { value.pins[count()] = NodeID(text()) }
@@ -297,6 +300,7 @@ extension RandomModel {
     value.rollbackImage = text()
     value.startsAfter = texts()
     value.startsAfterHealthy = texts()
+    value.isScript = bool()
     value.address = optional { $0.address() }
     value.volumes = list { $0.volumeBinding() }
     value.paths = list { $0.volumeBinding() }

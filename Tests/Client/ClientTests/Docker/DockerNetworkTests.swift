@@ -8,8 +8,11 @@ struct DockerNetworkTests {
   private let binding = "com.docker.network.bridge.host_binding_ipv4"
 
   @Test func networkCreateWarnsOfOptionsThatHaveNoEffect() throws {
-    let words = ["--subnet=172.30.0.0/24", "--ipv6", "--opt=com.docker.network.bridge.enable_icc=false", "proxy"]
+    let words = ["--subnet=172.30.0.0/24", "--ipv6", "--opt=com.docker.network.bridge.name=br0", "proxy"]
     #expect(try DockerNetworkCreate.parse(words).request().warnings.count == 3)
+    #expect(throws: (any Error).self) {
+      try DockerNetworkCreate.parse(["--opt=com.docker.network.bridge.enable_icc=false", "proxy"]).request()
+    }
     #expect(try DockerNetworkCreate.parse(["--attachable", "--opt=encrypted", "proxy"]).request().warnings.isEmpty)
   }
 

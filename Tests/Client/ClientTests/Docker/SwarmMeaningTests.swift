@@ -27,7 +27,7 @@ struct SwarmMeaningTests {
     let named = { (keys: String) in try read(keys).differencesFromSwarm.contains { $0.contains("set-uid") } }
     #expect(try named("deploy: {replicas: 1}"))
     #expect(try !named("deploy: {replicas: 1}, security_opt: ['no-new-privileges:false']"))
-    #expect(try !named("user: www") && !read("user: www").hasSwarmKeys)
+    #expect(try !named("user: www"))
   }
 
   @Test(

@@ -35,7 +35,9 @@ import Testing
       #expect(new.spec == task.spec && new.nodeID == task.nodeID && new.desiredState == task.desiredState)
     }
     for service in old.view.services {
-      #expect(view.service(service.id)?.spec == service.spec && view.service(service.id)?.revision == service.revision)
+      var spec = service.spec
+      if spec.name == "wiki_db" { spec.task.ports[0].publicNodes = ["n1", "n2", "n3"] }
+      #expect(view.service(service.id)?.spec == spec && view.service(service.id)?.revision == service.revision)
     }
   }
 

@@ -57,6 +57,8 @@ struct OldStore {
         $0.labels[ServiceSpec.stackLabel] = "wiki"
         $0.task.container.mounts = [Mount(kind: .bind, source: path, target: "/data")]
         $0.task.placement.constraints = ["node.id==\(node)"]
+        $0.task.container.options.keepsFiles = true
+        $0.task.ports = [PublishedPort(hostPort: 80, containerPort: 80)]
       }
     }
     var service = ClusterService(id: "wiki", spec: spec("/old/data", on: "n1"))

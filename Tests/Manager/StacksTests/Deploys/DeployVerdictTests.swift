@@ -224,7 +224,7 @@ import WarrenProto
     startWatching(isLenient: isLenient)
     #expect(outcome == "waits" && verdict().progress.map(\.wire.verb) == ["updated"])
     try report("db") { $0.state = .shutdown }
-    try crash("db", times: 5)
+    try crash("db", times: 8)
     let failure = try #require(verdict().failures.first)
     let advice = "undo with 'undo'; or, once the cause is gone, resume with 'warren service resume db'"
     #expect(failure.message.hasPrefix("the update of db is paused") && failure.message.hasSuffix(advice))
@@ -259,7 +259,7 @@ import WarrenProto
     try add("db")
     try add("web")
     startWatching(isLenient: true)
-    try crash("db", times: 5)
+    try crash("db", times: 8)
     #expect(outcome == "waits")
     #expect(verdict().progress.flatMap(\.wire.setbacks).map(\.lastLines) == [["no password"]])
     try report("db") { $0.state = .failed }
@@ -278,7 +278,7 @@ import WarrenProto
     try run("web")
     try redeploy()
     try report("db") { $0.state = .shutdown }
-    try crash("db", times: 5)
+    try crash("db", times: 8)
     #expect(cluster.services[0].rollout?.state == .paused && task("web")?.desiredState == .running)
   }
 
@@ -329,7 +329,7 @@ import WarrenProto
     try add("db")
     try crash("db", times: 2)
     #expect(outcome == "waits")
-    try crash("db", times: 3)
+    try crash("db", times: 6)
     #expect(verdict().failures.map(\.lastLines) == [["no password"]])
   }
 

@@ -127,22 +127,4 @@ import WarrenProto
     report(on: "n1", nil) { $0.isInSwarm = false }
     try deploy()
   }
-
-  @Test(arguments: [
-    ("b", "/b", "app:2", true), ("a", "/b", "app:2", false), ("b", "/a", "app:2", false), ("b", "/b", "app:1", false),
-  ])
-  mutating func aChangeFromAnotherMachineAndDirectoryWarns(
-    machine: String, directory: String, image: String, warns: Bool
-  ) throws {
-    func from(_ machine: String, _ directory: String) -> (inout Warren_V1_ApplyServicesRequest) -> Void {
-      {
-        $0.intent.files.files = [.with { $0.path = "compose.yaml" }]
-        $0.intent.files.machine = machine
-        $0.intent.files.directory = directory
-      }
-    }
-    try deploy(from("a", "/a"))
-    file.services[0].task.container.image = image
-    #expect(try deploy(from(machine, directory)).contains { $0.kind == .overwritten } == warns)
-  }
 }

@@ -8,7 +8,7 @@ import Testing
 
 struct DockerCommandLineTests {
   private func parse(_ line: String) async throws -> any ParsableCommand {
-    try await WarrenMain.parse(DockerLink(line.split(separator: " ").map(String.init)).arguments)
+    try await WarrenMain.parse(try DockerLink(line.split(separator: " ").map(String.init)).arguments)
   }
 
   @Test func `The binary acts as docker or docker-compose when invoked by that name`() async throws {
@@ -51,7 +51,7 @@ struct DockerCommandLineTests {
   }
 
   @Test(arguments: [
-    ("docker run --uts host x", "--uts"), ("docker swarm init", "swarm"), ("warren docker -H=x ps", "-H"),
+    ("docker run --uts host x", "--uts"), ("docker swarm init", "swarm"), ("warren docker --tls ps", "--tls"),
   ])
   func `An unsupported docker flag or command is refused by name`(line: String, name: String) async {
     let error = await #expect(throws: WarrenError.self) { _ = try await parse(line) }

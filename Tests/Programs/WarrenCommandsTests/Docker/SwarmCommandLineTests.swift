@@ -1,3 +1,4 @@
+import ClientKit
 import ClusterModel
 import Testing
 
@@ -38,10 +39,17 @@ struct SwarmCommandLineTests {
   @Test(arguments: [
     ("docker ps", "ssh://a"), ("docker -H ssh://b ps", "ssh://b"), ("docker -Hssh://b ps", "ssh://b"),
     ("docker --host=tcp://b:2375 ps", "tcp://b:2375"), ("docker -H unix:///run/docker.sock ps", nil),
-    ("warren docker ps", nil),
+    ("warren docker ps", "ssh://a"), ("warren docker -H ssh://b ps", "ssh://b"),
   ])
-  func `Only the link reads the host of Docker`(line: String, host: String?) {
-    let link = DockerLink(words(line), dockerHost: "ssh://a")
-    #expect(link.remoteHost == host && link.arguments == ["docker", "ps"])
+  func `The host of Docker is read`(line: String, host: String?) throws {
+    let link = try DockerLink(words(line), dockerHost: "ssh://a")
+    #expect(link.host == host.map { .remote($0) } ?? .local && link.arguments == ["docker", "ps"])
+  }
+
+  @Test func `Other commands, and one with a context, leave the host of Docker to the builder`() throws {
+    for line in ["warren compose ps", "docker --context prod ps"] {
+      #expect(try DockerLink(words(line), dockerHost: "ssh://a").host == nil)
+    }
+    #expect(throws: (any Error).self) { try DockerLink(words("docker -H ssh://b --context prod ps")) }
   }
 }

@@ -45,13 +45,18 @@ check "the password is removed" api service update web --label-rm traefik.http.r
 check "and no longer asked for" eventually 20 fetch laptop h1 nas.lan
 
 echo "  -- behind a proxy"
-forwarded=(-H 'Host: nas.lan' -H 'X-Forwarded-Proto: https' -H 'X-Forwarded-For: 192.0.2.7' -w '%{http_code}')
+forwarded=(-H 'Host: nas.lan' -H 'X-Forwarded-Proto: https' -H 'X-Forwarded-For: 192.168.2.7' -w '%{http_code}')
 check "a trusted one is served on port 80, and names the client" \
-  eventually 20 says 192.0.2.7 get laptop "${forwarded[@]}" http://h1/
+  eventually 20 says 192.168.2.7 get laptop "${forwarded[@]}" http://h1/
 for address in 127.0.0.1 '[::1]'; do
-  check "so is a tunnel on the node, at $address" says 192.0.2.7 get h1 "${forwarded[@]}" "http://$address/"
+  check "so is a tunnel on the node, at $address" says 192.168.2.7 get h1 "${forwarded[@]}" "http://$address/"
 done
 check "any other is redirected" says 301 get laptop "${forwarded[@]}" "http://[$(ipv6_of h1)]/"
+check "a public client behind it gets no private name" says private-client \
+  get laptop -H 'X-Forwarded-For: 10.0.0.1, 192.0.2.7' "${forwarded[@]:0:4}" http://h1/
+on laptop ip address add 203.0.113.9/32 dev eth0
+on h1 ip route add 203.0.113.9 dev eth0
+check "nor does one that comes directly" refuses 22 403 fetch laptop h1 nas.lan / --interface 203.0.113.9
 check "the challenge is served on port 443" says 'no such challenge' \
   get laptop -k https://h1/.well-known/acme-challenge/.
 

@@ -52,8 +52,9 @@ echo "  -- which cluster"
 check "-H wins over DOCKER_HOST" says node2 in_job DOCKER_HOST=tcp://node2:2375 docker -H ssh://me@node1 node ls
 check "another remote daemon is refused" refuses 1 'use ssh://' in_job DOCKER_HOST=tcp://node2:2375 docker node ls
 check "and so is a context of Docker" refuses 1 DOCKER_CONTEXT in_job DOCKER_CONTEXT=prod docker node ls
-check "Warren's context wins" says node2 in_job "HOME=$MACHINE/laptop" DOCKER_HOST=tcp://node2:2375 docker node ls
-check "only the link reads DOCKER_HOST" refuses 1 warren.sock in_job DOCKER_HOST=ssh://me@node1 "$WARREN" docker node ls
+check "also beside a context" refuses 1 'use ssh://' in_job "HOME=$MACHINE/laptop" DOCKER_HOST=tcp://node2:2375 docker node ls
+check "warren docker reads it too" says node2 in_job DOCKER_HOST=ssh://me@node1 "$WARREN" docker node ls
+check "and other commands do not" refuses 5 warren.sock in_job DOCKER_HOST=ssh://me@node1 "$WARREN" node list
 
 echo "  -- a receiver that is absent, and then moves"
 require "a service logs to a name that does not exist" owner service create lonely --image laptop:5000/box:1 \
