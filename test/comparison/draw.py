@@ -127,7 +127,8 @@ class Drawing:
         return f"compose {self.one_of('down', 'rm -f', 'rm -fs')} {self.removal()} {self.some()} >&2"
 
     def scale(self) -> str:
-        return f"compose scale extra={self.random.randrange(4)}"
+        # In Warren, `scale` deploys nothing.
+        return f"compose up -d extra && compose scale extra={self.random.randrange(4)}"
 
     def edit(self) -> str:
         if self.chance(0.15) and not self.has_detached_runs:

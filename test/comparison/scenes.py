@@ -35,6 +35,11 @@ class Scenes:
             self.pre_start,
             self.templates,
             self.socket,
+            self.abandoned_exec,
+            self.slow_check,
+            self.script,
+            self.scheduler,
+            self.crash_loop,
         ]
 
     def one_of(self, *choices: str) -> str:
@@ -129,7 +134,9 @@ class Scenes:
 
     def pre_start(self) -> str:
         def step(word: str, **keys: Any) -> Service:
-            return {"command": ["sh", "-c", f"echo {word} $$V $$(id -u) >>/data/steps; [ $$V != {word} ]"]} | keys
+            # The recorded Compose is from before 5.6, and does not give a step its service's user.
+            script = f"echo {word} $$V $$(id -u) >>/data/steps; [ $$V != {word} ]"
+            return {"command": ["sh", "-c", script], "user": "root"} | keys
 
         steps = [step("first"), step("second", image="hourly:1", environment={"V": "${V:-0}"})]
         app = box(user="app", environment={"V": "${V:-0}"}, volumes=["data:/data"], pre_start=steps)
@@ -185,4 +192,58 @@ class Scenes:
             "sleep 2",
             "compose exec viewer docker-get '/containers/json?all=true'"
             f" | jq -c --arg project ${{PROJECT}}x '{query}' | sort",
+        )
+
+    def abandoned_exec(self) -> str:
+        """The command outlives its client."""
+        command = "compose exec -T app sh -c 'touch /begun; sleep 2; seq 300000 | cat; echo done >/done'"
+        leaving = self.one_of(
+            f"{command} | head -1", f"{{ {command} >/dev/null & }}; eventually compose exec app cat /begun; pkill -P $!"
+        )
+        wait = "for _ in $(seq 15); do compose exec app cat /done && break; sleep 1; done"
+        return scene({"app": box()}, "compose up -d", leaving, wait)
+
+    def slow_check(self) -> str:
+        """Process 1 reaps nothing, so an orphan that was killed stays as a zombie."""
+        check = {"test": "echo >>/checks; sleep 600 | cat", "interval": "1s", "timeout": "1s", "retries": 100}
+        app = box(command="sleep 600", healthcheck=check, cpus=self.one_of("0.05", "1"))
+        return scene(
+            {"app": app},
+            "compose up -d",
+            "eventually compose exec app sh -c '[ $(wc -l </checks) -ge 3 ]'",
+            "compose exec app ps -o ppid,stat | grep -c '^ *1 Z'",
+        )
+
+    def script(self) -> str:
+        """It runs once, whether it fails or not, and whatever its `deploy` has."""
+        command = f"sh -c 'echo step >>/data/steps; sleep 1; exit {self.one_of('0', '1')}'"
+        deploy = self.random.choice([{}, {"deploy": {"replicas": 1}}, {"deploy": {"labels": {"a": "b"}}}])
+        return scene(
+            {"seed": {"image": "box:1", "command": command, "volumes": ["data:/data"]} | deploy},
+            "compose up -d",
+            "sleep 6",
+            "states",
+            "docker run --rm -v ${PROJECT}x_data:/data box:1 cat /data/steps",
+        )
+
+    def scheduler(self) -> str:
+        """The new container never runs beside the old one."""
+        command = ["sh", "-c", "trap 'sleep 1; exit' TERM; sleep 600 & wait", "${PROJECT}-tick-${V:-0}"]
+        overlaps = "pgrep -f $PROJECT-tick-1 >&2 && pgrep -f $PROJECT-tick-0 >&2"
+        return scene(
+            {"cron": {"image": "box:1", "command": command, "restart": self.one_of("always", "unless-stopped")}},
+            "compose up -d",
+            f"V=1 compose up -d & while kill -0 $! 2>&2; do {overlaps} && echo both; sleep 0.2; done | uniq",
+            "states",
+        )
+
+    def crash_loop(self) -> str:
+        """Five delays add up to 3 s, and would to 31 s if they began at a second."""
+        app = box(command="sh -c 'date +%s >>/data/starts; exit 1'", restart="always", volumes=["data:/data"])
+        starts = "docker run --rm -v ${PROJECT}x_data:/data box:1 cat /data/starts"
+        return scene(
+            {"app": app},
+            "compose up -d",
+            f"starts() {{ {starts} | awk 'NR == 1 {{ first = $1 }} NR == 6 {{ print ($1 - first < 25) }}' | grep .; }}",
+            "eventually starts",
         )
