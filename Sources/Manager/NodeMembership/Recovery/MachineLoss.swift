@@ -113,7 +113,7 @@ package struct MachineLoss: Sendable {
   }
 
   /// Transfers the old node's labels, volume records and pinned slots to the new machine, and rewrites the placement
-  /// constraints that name the old node.
+  /// constraints and public ports that name the old node.
   private func succeed(_ old: ClusterNode, in view: inout StoreView) {
     var own = view.node(node.id) ?? node
     own.meta = old.meta
@@ -122,27 +122,28 @@ package struct MachineLoss: Sendable {
     own.labels = old.labels.merging(node.labels) { $1 }
     own.description.hostname = node.description.hostname
     view.rewrite(own)
-    func rewrite(_ text: String) -> String {
+    func rewritten(_ text: String) -> String {
       guard let constraint = try? Constraint(parsing: text), constraint.op == .equal, constraint.matches(old),
         !constraint.matches(own)
       else { return text }
       if constraint.key == .hostname { return "node.hostname==\(own.description.hostname)" }
       return constraint.key == .id ? "\(RelativePaths.constraint)\(own.id)" : text
     }
+    func rewrite(_ template: inout TaskSpec) {
+      template.placement.constraints = template.placement.constraints.map(rewritten)
+      for (index, port) in template.ports.enumerated() {
+        template.ports[index].publicNodes = port.publicNodes?.map { $0 == old.id ? own.id : $0 }.sorted()
+      }
+    }
     for var service in view.services {
       // Rewrite the earlier revisions too, or a rollback could tie the service to the lost node again.
       service.pins = service.pins.mapValues { $0 == old.id ? own.id : $0 }
-      service.spec.task.placement.constraints = service.spec.task.placement.constraints.map(rewrite)
-      for (index, revision) in service.revisions.enumerated() {
-        service.revisions[index].task.placement.constraints = revision.task.placement.constraints.map(rewrite)
-      }
+      rewrite(&service.spec.task)
+      for index in service.revisions.indices { rewrite(&service.revisions[index].task) }
       view.rewrite(service)
     }
     for var deploy in view.stackDeploys {
-      for index in deploy.services.indices {
-        let constraints = deploy.services[index].task.placement.constraints
-        deploy.services[index].task.placement.constraints = constraints.map(rewrite)
-      }
+      for index in deploy.services.indices { rewrite(&deploy.services[index].task) }
       view.rewrite(deploy)
     }
     for var record in view.volumes where record.nodeID == old.id {

@@ -48,6 +48,8 @@ extension VolumeFixture {
     var spec = APIFixture.spec("web")
     spec.task.container.mounts = [Mount(kind: .bind, source: "/srv/files", target: "/files")]
     spec.task.placement.constraints = ["node.id==n1"]
+    spec.task.ports = [PublishedPort(hostPort: 80, containerPort: 80)]
+    spec.task.ports[0].publicNodes = ["n1"]
     var service = ClusterService(id: "s2", spec: spec)
     service.pins = [1: "n1"]
     var record = ClusterVolume(id: "p1", path: "/srv/files", on: "n1")
@@ -320,6 +322,7 @@ extension VolumeFixture {
       let ofWorker = keepsWorkers ? [] : ["volume other on node n2"]
       #expect(lost == ["/srv/files on node \(id)", "volume data on node \(id)"] + ofWorker)
       #expect(view.service("s2")?.spec.task.placement.constraints == ["node.id==\(id)"])
+      #expect(view.service("s2")?.spec.task.ports[0].publicNodes == [id])
       #expect(view.node(id)?.labels == old.labels && view.task("t1") == nil)
       #expect(view.unfinishedOperation(.restoreBackup, of: "lost data") != nil)
     }
