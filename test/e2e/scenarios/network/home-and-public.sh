@@ -91,13 +91,13 @@ status_for() {
 has_status() { equal "$(status_for "${@:2}")" "$1"; }
 for url in http://admin.lan https://wiki.lan https://a.wiki.lan https://WIKI.lan.; do
   check "$url is served to the LAN" eventually 40 has_status 200 "$(address_of laptop)" $url
-  check "and not to the outside" has_status 403 $outside $url
+  check "and not to the outside" has_status 403 "$outside" $url
 done
-check "which gets the public name of the same router" has_status 200 $outside https://example.com
+check "which gets the public name of the same router" has_status 200 "$outside" https://example.com
 check "IPv6 from outside is refused" has_status 403 2001:db8:9::9 http://admin.lan "[$(ipv6_of rented)]"
 check "and the node's prefix is served" has_status 200 2001:db8:1::9 http://admin.lan "[$(ipv6_of rented)]"
 check "a further network" api ingress enable --private-client 203.0.113.0/24
-check "is served" eventually 20 has_status 200 $outside http://admin.lan
+check "is served" eventually 20 has_status 200 "$outside" http://admin.lan
 
 echo "  -- docker -H"
 check "the other node becomes a manager" api node promote later
