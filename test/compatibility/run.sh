@@ -110,7 +110,7 @@ task_states() {
 # is_unchanged STACK HOST DIRECTORY OPTIONS...: the deploy reports each service as unchanged, and no other change.
 is_unchanged() {
   local report
-  report=$(deploy "${@:2}") || return 1
+  report=$(deploy "${@:2}" "$1") || return 1
   equal "$(sort <<<"$report")" \
     "$(jq -r ".$1.services[] | \"✓ Service unchanged: \(.)\"" "$release/expected/stacks.json" | sort)"
 }
@@ -118,7 +118,7 @@ is_unchanged() {
 # updates_only SERVICES HOST DIRECTORY OPTIONS...
 updates_only() {
   local report
-  report=$(deploy "${@:2}") || return 1
+  report=$(deploy "${@:2}" "${3##*/}") || return 1
   equal "$(sed '/Service unchanged/d; s/^✓ Service updated: //' <<<"$report" | sort | xargs)" "$1"
 }
 
@@ -213,7 +213,7 @@ check_backup() {
   check "it accepts the context" reaches_cluster h5 --context shop --manager h5:8080
   # The plan compares the secret's value, so it needs the backup's sealing keys.
   if has_stacks; then
-    check "it plans no change for a stack" holds '.changes // [] == []' deploy h5 "$MACHINE/checkout/shop" --dry-run
+    check "it plans no change for a stack" holds '.changes // [] == []' deploy h5 "$MACHINE/checkout/shop" shop --dry-run
   fi
   if has_logins; then check_logins h5; fi
   fleet_power_off h5
@@ -256,7 +256,7 @@ check_adopted_deploy() {
   copy_projects "${changed%/*}"
   echo changed >"$changed/password"
   sed -i 's/^  web:$/&\n    environment: {RELEASE: next}/' "$changed/compose.yaml"
-  check "a deploy changes a variable and a secret" deploy h1 "$changed"
+  check "a deploy changes a variable and a secret" deploy h1 "$changed" shop
   check "which the container has" shop_web_has next changed
   check "the stack is rolled back to what 0.2.0 deployed" m1 stack rollback shop --to 1 --timeout 2m
   check "with its environment and secret" shop_web_has unset "$(<"$release/files/stacks/shop/password")"

@@ -42,6 +42,9 @@ NOT_IN_PLAN = {
     *below("services.*.build", "network no_cache pull shm_size target"),
 }
 
+# The recorded Compose is from before 5.6, and does not read these. ComposeBehaviourTests.swift has them.
+NOT_RECORDED = below("services.*.pre_start", "cap_add cap_drop cpus entrypoint env_file group_add mem_limit read_only")
+
 # Each is tried, so one that Warren begins to accept has to leave this list.
 REFUSED = {
     "models",
@@ -121,7 +124,7 @@ def compared(config: Json, known: set[str], differs: Callable[[], bool]) -> set[
 
 
 def not_compared(keys: set[str], compared_keys: set[str]) -> list[str]:
-    listed = NO_EFFECT | APPLIED | NOT_IN_PLAN
+    listed = NO_EFFECT | APPLIED | NOT_IN_PLAN | NOT_RECORDED
     return sorted(
         key
         for key in keys

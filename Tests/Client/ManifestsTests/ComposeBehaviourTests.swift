@@ -111,16 +111,24 @@ struct ComposeBehaviourTests {
   }
 
   @Test func aStepInheritsItsServicesKeysAndMayOverrideThem() throws {
-    let steps = "[{command: a}, {command: b, user: root, read_only: false, cap_add: [CHOWN], entrypoint: []}]"
-    let keys = "user: '70', read_only: true, entrypoint: [e], cap_add: [KILL], mem_limit: 64m, pre_start: \(steps)"
-    let service = ClusterService(id: "s", spec: try Documents().stack(file(keys, network: "")).services[0].spec)
+    let own =
+      "user: root, read_only: false, cap_add: [CHOWN], cap_drop: [MKNOD], entrypoint: [], group_add: [audio], "
+      + "cpus: 2, mem_limit: 1g, env_file: step.env"
+    let keys =
+      "user: '70', read_only: true, entrypoint: [e], cap_add: [KILL], mem_limit: 64m, "
+      + "pre_start: [{command: a}, {command: b, \(own)}]"
+    var documents = Documents()
+    documents.files["dir/step.env"] = "A=1"
+    let service = ClusterService(id: "s", spec: try documents.stack(file(keys)).services[0].spec)
     let tasks = [1, 2].map { step in
       var run = TaskRun()
       run.step = step
       return ClusterTask(id: "t", run, of: service, at: .epoch).spec
     }
-    #expect(tasks.map(\.container.user) == ["70", "root"] && tasks.map(\.container.readOnly) == [true, false])
-    #expect(tasks.map(\.container.entrypoint) == [["e"], []] && tasks.map(\.container.capAdd.count) == [1, 2])
-    #expect(tasks.allSatisfy { $0.limits.memoryBytes == 64 << 20 })
+    #expect(StepSettings(of: tasks[0]) == StepSettings(of: service.spec.task) && tasks[0].container.user == "70")
+    let step = tasks[1].container
+    #expect(step.user == "root" && !step.readOnly && step.entrypoint == [] && step.env == ["A=1"])
+    #expect(step.capAdd.count == 2 && step.capDrop.count == 1 && step.options.groups == ["audio"])
+    #expect(tasks[1].limits.memoryBytes == 1 << 30 && tasks[1].limits.nanoCPUs == 2_000_000_000)
   }
 }

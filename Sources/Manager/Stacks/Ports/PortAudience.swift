@@ -20,7 +20,8 @@ struct PortAudience {
     let chosen = named.union(Self.deployingNode(localNode, in: view).map { [$0] } ?? [])
     let keepsConstraints = old.map { hasSameNames(named, as: $0.task) } ?? true
     let earlier = Self.byIdentity(old?.task.ports ?? [])
-    for (index, port) in spec.task.ports.enumerated() where port.isOnEveryAddress {
+    // `compose restart` sends the stored ports, which have their nodes.
+    for (index, port) in spec.task.ports.enumerated() where port.isOnEveryAddress && port.publicNodes == nil {
       var nodes = limitsNewPorts ? chosen : nil
       // A port that was open only beside its task is new to the other nodes.
       if let stored = earlier[Self.identity(of: port)], stored.publicNodes != nil || stored.isMesh || !port.isMesh {

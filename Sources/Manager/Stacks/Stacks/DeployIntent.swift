@@ -26,7 +26,7 @@ struct DeployIntent: Sendable {
       let old = view.service(named: service.spec.name)
       if service.version == 0 { service.version = old?.meta.version ?? 0 }
       if old == nil { try Self.requireFreeContainerName(for: service.spec, in: view) }
-      if isProject { try followCompose(&service.spec) }
+      if isProject { try followCompose(&service.spec, replacing: old?.spec) }
       if scope.recreated.contains(service.spec.name) { service.recreates = true }
       service.renewsAnonymousVolumes = scope.renewAnonymousVolumes
       if scope.noStart { service.starts = false }
@@ -86,11 +86,19 @@ struct DeployIntent: Sendable {
     return stack?.isProject == true || isNew && wire.fromComposeUp
   }
 
-  private func followCompose(_ spec: inout ServiceSpec) throws(WarrenError) {
+  private func followCompose(_ spec: inout ServiceSpec, replacing old: ServiceSpec?) throws(WarrenError) {
     guard let declared = wire.services.first(where: { $0.spec.name == spec.name }), declared.hasLifeCycle else {
-      throw WarrenError(
-        .failedPrecondition,
-        "this client is too old to deploy a project that 'compose up' has created; nothing was changed; upgrade it")
+      // `compose restart` sends the stored spec, and a client of 0.8.0 decides the life cycle itself.
+      guard spec.task.followsCompose else {
+        throw WarrenError(
+          .failedPrecondition,
+          "this client is too old to deploy \(spec.name), which has 'deploy' and is in a project; nothing was changed; upgrade it"
+        )
+      }
+      if spec.task.restart.condition == .onFailure {
+        spec.task.restart.isUnstated = old?.task.restart.isUnstated == true
+      }
+      return
     }
     spec.follow(ComposeLifeCycle(wire: declared.lifeCycle))
     spec.task.restart.isUnstated = !declared.lifeCycle.statesRestart

@@ -58,7 +58,7 @@ extension ServicePlanner {
   func isStartFirst(replacing tasks: [ClusterTask]) -> Bool {
     // A rebalance uses start-first, because Compose's usual stop-first order would interrupt the service. The overlap
     // is safe, since only tasks without data are rebalanced.
-    if service.rollout?.isRebalance == true, service.spec.isSingleContainer, !service.isScript { return true }
+    if service.rollout?.isRebalance == true, service.spec.isSingleContainer { return true }
     let anonymous = tasks.lazy.compactMap(\.status.anonymousVolumes.first).first
     return service.spec.order(
       of: service.rolloutPolicy, replacing: tasks.map(\.spec), anonymousVolume: anonymous, isScript: service.isScript

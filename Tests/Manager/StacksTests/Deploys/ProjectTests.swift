@@ -23,7 +23,7 @@ import WarrenProto
     var request = fixture.request(StackFixture.File(services: [web, cron]))
     request.intent.services = exchange(&request.changes, with: [])
     for index in request.intent.services.indices where !isOld {
-      request.intent.services[index].lifeCycle = ComposeLifeCycle().wire
+      request.intent.services[index].lifeCycle.statesRestart = true
     }
     request.intent.fromComposeUp = byUp
     request.localNodeID = node
@@ -53,7 +53,7 @@ import WarrenProto
     #expect(try !fixture.service("cron").spec.task.followsCompose)
   }
 
-  @Test mutating func aClientThatSendsNoLifeCycleCannotDeployAProject() throws {
+  @Test mutating func anOlderClientCannotGiveAProjectSwarmsLifeCycle() throws {
     try deploy()
     #expect(throws: WarrenError.self) { try deploy(byUp: false, isOld: true) }
   }
@@ -63,7 +63,9 @@ import WarrenProto
     let task = try #require(try fixture.runningTasks(of: "cron").first)
     web.startsAfter = ["cron"]
     try deploy()
-    #expect(task.isScript && fixture.view.task(task.id).map { $0.isMeantToRun && !$0.isScript } == true)
+    let same = try #require(fixture.view.task(task.id))
+    #expect(try !fixture.service("cron").isScript)
+    #expect(task.isScript && same.isMeantToRun && !same.isScript)
   }
 
   @Test mutating func onlyAChangedKeyOrConstraintChangesThePublicNodes() throws {

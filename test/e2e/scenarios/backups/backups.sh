@@ -70,4 +70,6 @@ echo "  -- an empty directory, and so keys that restic has made"
 check "backup add makes a repository" \
   api backup add second "$FLEET/second" --password-file "$FLEET/password" --schedule '0 0 29 2 *'
 check "that takes a backup" api backup run shop_rows --destination second
-check "which restic alone reads" says saved restic_alone "$FLEET/second/volumes" dump latest /data/marker
+# The rest of the service's data is saved at the same moment, so "latest" could be any of three snapshots.
+snapshot=$(api backup snapshots shop_rows --destination second -o json | jq -r '.[0].id')
+check "which restic alone reads" says saved restic_alone "$FLEET/second/volumes" dump "$snapshot" /data/marker

@@ -52,6 +52,7 @@ services:
     image: web:demo
     environment: [VERSION]
     command: [sleep, "4242"]
+    expose: [80]
     stop_grace_period: 0s
     deploy: {update_config: {monitor: 1h}}
   slow:
