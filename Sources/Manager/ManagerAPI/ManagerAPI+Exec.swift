@@ -77,7 +77,8 @@ extension ManagerAPI {
     guard let task = (reached.isEmpty ? running : reached).min(by: { $0.listingKey < $1.listingKey }) else {
       throw WarrenError(
         .failedPrecondition,
-        "service \(service.spec.name) has no running task; there is no container to enter; see: warren service ps \(service.spec.name)"
+        "service \(service.spec.name) has no running task; there is no container to enter; "
+          + "see: warren service ps \(service.spec.name)"
       )
     }
     return task

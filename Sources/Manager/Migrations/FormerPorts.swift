@@ -1,8 +1,8 @@
 import ClusterModel
 import ClusterStore
 
-/// Stores the present nodes in the ports that 0.8.0 opened with Compose's life cycle. They answer public clients on those
-/// nodes as before, but not on a node that joins later.
+/// Stores the present nodes in the ports that 0.8.0 opened with Compose's life cycle. They answer public clients on
+/// those nodes as before, but not on a node that joins later.
 enum FormerPorts {
   static func steps(in view: StoreView) -> [Migration.Step] {
     let nodes = view.nodes.filter(\.isWorker).map(\.id).sorted()

@@ -20,8 +20,8 @@ package enum ForwardedConnection {
   }
 
   /// - Parameter addresses: as for `NetworkProbe.run`.
-  /// - Returns: an empty output that says that the connection is open, what the server sends, and `.exit(0)` when it has
-  ///   sent all. The stream ends when the input has ended too.
+  /// - Returns: an empty output that says that the connection is open, what the server sends, and `.exit(0)` when it
+  ///   has sent all. The stream ends when the input has ended too.
   package static func open(
     to port: UInt16, in namespace: String?, at addresses: [String], input: AsyncStream<ExecInput>
   ) async throws -> AsyncThrowingStream<ExecOutput, any Error> {

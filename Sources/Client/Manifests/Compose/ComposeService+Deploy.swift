@@ -25,7 +25,9 @@ extension ComposeService {
       case "rollback_config": spec.rollback = try Self.policy(field.value)
       case "resources": try setResources(field.value)
       case "placement": try setPlacement(field.value)
-      case "restart_policy": (spec.task.restart, lifeCycle.statesRestart) = (try Self.restart(field.value), true)
+      case "restart_policy":
+        spec.task.restart = try Self.restart(field.value)
+        lifeCycle.statesRestart = true
       case "endpoint_mode": spec.task.isRoundRobin = try field.value.choice([("vip", false), ("dnsrr", true)])
       default:
         throw DocumentError.unknown(

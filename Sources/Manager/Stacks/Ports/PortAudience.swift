@@ -4,8 +4,8 @@ import Orchestration
 
 /// Chooses the nodes on which a port of `compose up` answers public clients. Pure.
 ///
-/// Under Docker, a port is open on the one machine that the owner typed the command on. A cluster's other nodes may have
-/// a public address, and their firewalls do not see forwarded traffic.
+/// Under Docker, a port is open on the one machine that the owner typed the command on. A cluster's other nodes may
+/// have a public address, and their firewalls do not see forwarded traffic.
 struct PortAudience {
   let view: StoreView
   /// The node on the client's machine, if any.
@@ -90,7 +90,5 @@ struct PortAudience {
       + " \(port.isAssigned ? ":\(port.containerPort)" : "\(port.hostPort)")/\(port.transport)"
   }
 
-  private static func byIdentity(_ ports: [PublishedPort]) -> [String: PublishedPort] {
-    ports.indexed(by: identity)
-  }
+  private static func byIdentity(_ ports: [PublishedPort]) -> [String: PublishedPort] { ports.indexed(by: identity) }
 }

@@ -2,8 +2,8 @@ import ClusterModel
 package import ClusterStore
 import DataRules
 
-/// Finds the services of a project that serve nothing. Such a container is a script or a scheduler, which may do harm if
-/// it runs twice. A server is the opposite: it should come back after a crash, and be updated without a gap.
+/// Finds the services of a project that serve nothing. Such a container is a script or a scheduler, which may do harm
+/// if it runs twice. A server is the opposite: it should come back after a crash, and be updated without a gap.
 ///
 /// The result is not part of the template, so that a new dependant, host name or standby replaces no container.
 package enum Scripts {

@@ -92,7 +92,8 @@ struct DeployIntent: Sendable {
       guard spec.task.followsCompose else {
         throw WarrenError(
           .failedPrecondition,
-          "this client is too old to deploy \(spec.name), which has 'deploy' and is in a project; nothing was changed; upgrade it"
+          "this client is too old to deploy \(spec.name), which has 'deploy' and is in a project; "
+            + "nothing was changed; upgrade it"
         )
       }
       if spec.task.restart.condition == .onFailure {

@@ -19,7 +19,7 @@ package struct Replica: Hashable, Sendable {
   package var isAgeEstimated = false
   /// Equal to `age` if the copy is that of a standby server. With 0.8.0, the age of the log that continues the copy.
   package var walAge: Duration?
-  /// What the primary has last told the node of the standby server.
+  /// The primary's last report to the node of the standby server.
   package var commits: CommitState?
   /// The time of the earlier copy that the node keeps because a writer fails. See `SoundCopy`.
   package var soundAt: Timestamp?

@@ -1,4 +1,4 @@
-/// What the metrics say about one volume's standby.
+/// The metrics of one volume's standby.
 package struct StandbyFigures: Sendable {
   /// Nil without a copy.
   package var replica: Replica?

@@ -1,5 +1,5 @@
-/// What a service's file means with Compose's life cycle. A client cannot know whether the service has that life cycle,
-/// because the stack decides, so it sends this beside the spec.
+/// The settings that Compose's life cycle gives a service. The stack decides whether the service has that life cycle,
+/// so a client sends them beside the spec.
 package struct ComposeLifeCycle: Hashable, Sendable {
   package var allowsNewPrivileges = true
   package var statesRestart = false

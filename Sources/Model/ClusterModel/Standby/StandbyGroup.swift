@@ -64,7 +64,7 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   package var soundCopy: Timestamp?
   /// Nil unless the data seems to be PostgreSQL's, and both nodes can stream its log.
   package var server: StandbyServer?
-  /// What the primary has last told the leader.
+  /// The primary's last report to the leader.
   package var commits: CommitState?
   package var unknown = UnknownFields()
 

@@ -111,8 +111,8 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
       + "to run it once, add 'restart: on-failure'"
   }
 
-  /// Whether the task is a script without a restart policy, and has failed by itself. Its first steps may have had their
-  /// effect, so it must not run again.
+  /// Whether the task is a script without a restart policy, and has failed by itself. Its first steps may have had
+  /// their effect, so it must not run again.
   package func staysDown(after exit: ExitStatus?) -> Bool {
     guard isScript, spec.restart.isUnstated, let exit else { return false }
     return exit.code != 0 && [.exited, .outOfMemory].contains(exit.cause)

@@ -8,8 +8,8 @@ extension ClusterTask {
     guard status.state == .waiting, !status.isStopped, status.lastExit?.isOwnFault == true else { return false }
     if couldNotStart { return status.attempt >= 2 }
     // With Docker's delays, an attempt ends just after any given time. With the others, the next may be 8 s away.
-    let patience: Duration = spec.hasDockersDelays ? .seconds(15) : .seconds(10)
-    return status.attempt >= manyAttempts || status.attempt >= 3 && meta.updatedAt - meta.createdAt >= patience
+    let timeLimit: Duration = spec.hasDockersDelays ? .seconds(15) : .seconds(10)
+    return status.attempt >= manyAttempts || status.attempt >= 3 && meta.updatedAt - meta.createdAt >= timeLimit
   }
 
   /// The number of restarts whose delays add up to about 15 seconds.

@@ -8,8 +8,8 @@ import SwiftProtobuf
 extension Containers {
   /// Runs a command in a running container.
   /// - Parameter input: the command's stdin, which closes at `.stdinClosed` or at the stream's end.
-  /// - Parameter ownName: the name of one of Warren's own commands. If the caller stops reading early, such a command is
-  ///   ended with `ProcessTree`. A user's command then only loses its input, its terminal and its output.
+  /// - Parameter ownName: the name of one of Warren's own commands. If the caller stops reading early, such a command
+  ///   is ended with `ProcessTree`. A user's command then only loses its input, its terminal and its output.
   /// - Returns: a stream of the output that ends with `.exit`. The code is 127 if the program is missing, and 126 if it
   ///   cannot be run.
   /// - Throws: `WarrenError` if the container is not running, or the command's user does not exist in it.

@@ -99,8 +99,8 @@ struct ExecProcess: Sendable {
     }
     let reader = Reading(outputs) {
       guard ownName == nil else { return command.cancel() }
-      // A user's command is never killed. Its children would become orphans of process 1, and PostgreSQL takes an orphan
-      // that died by a signal for a crashed server process.
+      // A user's command is never killed. Its children would become orphans of process 1, and PostgreSQL takes an
+      // orphan that died by a signal for a crashed server process.
       outputs.finish()
       if streams.stdin.isActive { Task { try? await closeInput(streams) } }
     }
@@ -202,7 +202,7 @@ struct ExecProcess: Sendable {
   /// With a terminal, containerd then hangs it up.
   func closeInput(_ streams: Streams) async throws {
     try? await streams.stdin.close()
-    // A hangup kills a shell together with its children.
+    // A hangup kills a shell together with its children. Only their parent is told when they end, so this polls.
     while hasTerminal, ProcessTree.wouldOrphanToPostgres(streams.pid) { try await Task.sleep(for: .seconds(1)) }
     try await call("close the command's input", client.tasks.closeIO) {
       $0.containerID = containerID

@@ -34,8 +34,8 @@ package struct ClientRange: Hashable, Sendable {
     }
   }
 
-  /// A regular expression for the usual text of the range's addresses. It may miss another spelling, but matches no other
-  /// address.
+  /// A regular expression for the usual text of the range's addresses. It may miss another spelling, but matches no
+  /// other address.
   package var pattern: String {
     let isIPv6 = bytes.count == 16
     if length == bytes.count * 8 { return text.prefix { $0 != "/" }.lowercased().replacing(".", with: "[.]") }

@@ -1,4 +1,4 @@
-/// What a standby's node has to know about a running PostgreSQL server, to run one that follows it.
+/// The settings of a running PostgreSQL server that a standby's node needs, to run one that follows it.
 package struct PostgresServer: Codable, Equatable, Sendable {
   /// The server's data directory. A standby server can only follow a server with an equal one.
   package struct Directory: Codable, Equatable, Sendable {

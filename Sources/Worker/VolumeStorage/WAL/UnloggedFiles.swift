@@ -19,7 +19,7 @@ package struct UnloggedFiles: Sendable {
     var changed: Int
   }
 
-  /// What the log covers, what belongs to one run of a server, and the server's messages.
+  /// The files that the log covers, those of one run of a server, and the server's messages.
   private static let skipped: Set<String> = [
     "base", "global", "pg_commit_ts", "pg_dynshmem", "pg_logical", "pg_multixact", "pg_notify", "pg_replslot",
     "pg_serial", "pg_snapshots", "pg_stat", "pg_stat_tmp", "pg_subtrans", "pg_tblspc", "pg_twophase", "pg_wal",
@@ -57,7 +57,7 @@ package struct UnloggedFiles: Sendable {
       + files(below: ["base"]) { $0.count == 3 && !tables.contains([$0[1], String($0[2].prefix(while: \.isNumber))]) }
   }
 
-  /// What a failover would lose, in words.
+  /// A description of the files that a failover would lose.
   package func losses() throws -> [String] {
     let slots = try data.directory.directory(at: ["pg_replslot"]).names().map(\.text).sorted()
     let quoted = slots.prefix(3).map(\.debugDescription).joined(separator: ", ")

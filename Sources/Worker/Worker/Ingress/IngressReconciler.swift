@@ -52,7 +52,7 @@ package actor IngressReconciler: NodeReconciler {
     await serving?.value
   }
 
-  /// A provider may give a home another IPv6 prefix at any time.
+  /// Polls the addresses, because a provider may give a home another IPv6 prefix at any time.
   private func followPrefixes() async {
     while (try? await Task.sleep(for: .seconds(10))) != nil {
       guard directory.exists else { continue }

@@ -1,6 +1,7 @@
 import NIOConcurrencyHelpers
 
-/// Runs the jobs of each standby group one at a time. By default a new job cancels the group's earlier preemptible jobs.
+/// Runs the jobs of each standby group one at a time. By default a new job cancels the group's earlier preemptible
+/// jobs.
 final class GroupJobs: Sendable {
   private struct Job {
     var number: Int

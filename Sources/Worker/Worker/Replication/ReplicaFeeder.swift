@@ -17,7 +17,7 @@ actor ReplicaFeeder {
     /// The size of the data at the last copy; nil until this daemon has made one.
     var sizeBytes: Int64?
     var hasLocalCopy = false
-    /// What the node of a standby server last reported; nil while it is silent.
+    /// The last report of the standby server's node; nil while it is silent.
     var standby: StandbyReport?
     var writers = WriterWatch()
     /// The last result of `writers`.

@@ -28,8 +28,8 @@ enum ReplicationMessage: Codable, Sendable {
     sizes: [String: Int64]?, identities: [String: String], isFenced: Bool, token: UInt64, writers: WriterHealth?)
   case done
   /// The answer to `begin` while a standby server has the tree. The tail is nil until that server has streamed. Only a
-  /// last transfer goes on: with `carry` and `finish` if the tail is the primary's own, and otherwise with `copyAnyway`,
-  /// which is answered with `ready`.
+  /// last transfer goes on: with `carry` and `finish` if the tail is the primary's own, and otherwise with
+  /// `copyAnyway`, which is answered with `ready`.
   case streams(StandbyTail?)
   case carry([DataFile])
   case finish(isFenced: Bool)

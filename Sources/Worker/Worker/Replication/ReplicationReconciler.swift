@@ -10,7 +10,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   private static let tick = Duration.milliseconds(500)
   private static let diskCheckInterval = Duration.seconds(2)
 
-  /// What a node needs for standby servers of PostgreSQL, in either role.
+  /// The parts that a node needs for standby servers of PostgreSQL, in either role.
   package struct Databases: Sendable {
     let copies: DataCopier
     let runtime: ContainerdRuntime

@@ -41,7 +41,7 @@ extension ContainerdRuntime {
   private func probe(
     _ container: TaskContainer, _ arguments: [String], as name: String, within limit: Duration
   ) async throws -> ProbeOutcome {
-    // Checks must not pile up in a container that is too slow to end them.
+    // Checks must not pile up in a container that is too slow to end them. This waits only after a timeout.
     let deadline = ContinuousClock.now + limit
     while containerStore.isRunning(name, in: container.id) {
       if .now > deadline { return ProbeOutcome(isSuccess: false, output: "the previous check has not ended yet") }

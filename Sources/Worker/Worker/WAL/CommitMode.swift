@@ -17,7 +17,7 @@ struct CommitMode: Sendable {
   private static let stableAfter = Duration.seconds(60)
 
   private(set) var phase = Phase.leaving
-  /// What the leader and the standby's node are to store. Nil in a generation whose commits do not wait.
+  /// The state that the leader and the standby's node are to store. Nil in a generation whose commits do not wait.
   private(set) var claim: CommitState?
   /// Identifies the present proof.
   private(set) var attempt = 0

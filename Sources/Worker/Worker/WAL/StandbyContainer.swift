@@ -100,7 +100,7 @@ struct StandbyContainer: Sendable {
     try? FileManager.default.removeItem(atPath: "\(path)/log")
   }
 
-  /// What the server has said about its failure.
+  /// The server's own message about its failure.
   func complaint() async -> String {
     let lines = await databases.runtime.lastLines(in: "\(path)/log")
     // A server goes on logging while it shuts down.

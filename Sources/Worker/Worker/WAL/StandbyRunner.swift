@@ -29,7 +29,7 @@ actor StandbyRunner {
   private var savedAt = Duration.zero
   private var measuredAt: Duration?
   private(set) var isPromoting = false
-  /// What the container was started with.
+  /// The settings with which the container was started.
   private(set) var started: (spec: StandbyServer, primary: PostgresServer)?
   /// The version of the primary's settings that the tree has.
   private(set) var settingsVersion = 0

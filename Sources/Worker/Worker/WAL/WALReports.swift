@@ -7,7 +7,7 @@ struct StandbyTail: Codable, Sendable {
   var tail: WALTail
 }
 
-/// What the standby's node tells the primary's, twice a second.
+/// The report that the standby's node sends to the primary's, twice a second.
 struct StandbyReport: Codable, Sendable {
   var epoch: UInt64
   /// False while a server has the tree, or is about to.
@@ -16,7 +16,7 @@ struct StandbyReport: Codable, Sendable {
   var wantsBase = false
   /// Whether commits may wait for its server: that has streamed, and is not about to stop.
   var counts = false
-  /// What the node has stored.
+  /// The state that the node has stored.
   var commits: CommitState?
   /// The `settingsVersion` that its server has; nil without a server.
   var settingsVersion: Int?
@@ -46,7 +46,7 @@ struct PrimaryReport: Codable, Sendable {
   /// The age of the newest moment up to which the standby has flushed, or replayed, all commits.
   var flushLag: Duration?
   var replayLag: Duration?
-  /// What the standby's node is to store.
+  /// The state that the standby's node is to store.
   var commits: CommitState?
   var waits = false
   var settingsVersion = 0
@@ -68,7 +68,7 @@ struct PrimaryReport: Codable, Sendable {
 struct WALProblem: Error, Equatable {
   /// The cause and the cure. It quotes no other program.
   var text: String
-  /// What the server has said about it.
+  /// The server's own message about the problem.
   var detail = ""
 
   static let starting = WALProblem(text: "its standby server is starting")
